@@ -26,7 +26,7 @@ from tests.support.stage import GROUP, VERSION, group
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 NAMESPACE = "tools"
 QUOTA = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "bounds"}, "spec": {"hard": {"pods": "7"}}}
@@ -136,7 +136,6 @@ CONFIG_MAPS = {
 }
 
 
-@pytest.mark.soak
 def test_template_operator_api_groups_work_with_the_permissions_of_the_chart(server: Access, helm: Helm, tmp_path: Path) -> None:
     values = {"families": [family.value for family in EVERY - NATIVE], "templatesV2": {"additionalRules": [CONFIG_MAPS]}}
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:

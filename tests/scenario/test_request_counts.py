@@ -54,7 +54,7 @@ def test_a_target_costs_one_request_when_it_changes_and_none_otherwise(stage):
     assert requests(it) == {"delete configmaps": 40, "get globaltenantresources": 1, FINALIZER: 1, **others}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_large_inventory_is_written_before_and_after_a_batch(stage):
     it, targets = observed(stage), settings(60)
     requests(it)

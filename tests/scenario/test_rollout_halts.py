@@ -160,7 +160,7 @@ def _the_parent_is_labelled(halt):
 EVENTS = (_another_target, _another_group_first, _only_the_canary_is_reverted, _the_canary_is_excluded, _a_typo_and_its_revert)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("event", [*EVENTS, _the_canary_leaves, _the_parent_is_labelled])
 def test_no_other_event_ends_a_halt(stage, event):
     halt = Halted(stage)

@@ -14,7 +14,7 @@ from manager.examples.runner import ExampleResult, StepResult
 FOLDER = Path(__file__).parents[3] / "examples" / "adopt"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_embedded_cluster_is_started_by_default() -> None:
     result = CliRunner().invoke(main, ["test", str(FOLDER)], prog_name="copyhold")
     assert result.exit_code == 0, result.output

@@ -31,7 +31,7 @@ async def cluster() -> AsyncIterator[ApiCluster]:
         await client.close(1.0)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_installer_deletes_only_what_it_created(cluster: ApiCluster) -> None:
     first = await install(cluster, namespace="copyhold-system")
     assert first == Installed(tuple(kind.crd_name for kind in kinds()), True)

@@ -15,7 +15,7 @@ from tests.support.api import Manifest, ref
 from tests.support.controller import RunningController
 from tests.support.stage import RBAC, Stage, config_map, group
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 
 def _none(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:

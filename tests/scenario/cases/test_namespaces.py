@@ -10,7 +10,7 @@ from tests.scenario.cases.reconciles import item, target_writes
 from tests.support.api import Manifest, eventually, ref
 from tests.support.stage import Stage, config_map, group
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 
 def _over(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:

@@ -10,7 +10,7 @@ from tests.support.api import Event, Manifest, eventually
 from tests.support.controller import Sent
 from tests.support.stage import Stage, config_map, group
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 MEGABYTE = 1_000_000
 
@@ -33,7 +33,6 @@ def _applies(sent: list[Sent]) -> list[Sent]:
     return [one for one in target_writes(sent) if one.method == "PATCH"]
 
 
-@pytest.mark.soak
 def test_case_112_parent_deleted_during_its_first_reconcile_leaks_nothing(stage: Stage) -> None:
     manager = stage.manager()
     parent = stage.global_resource("brief", group(template=_many(900, stage.home)), scope="None")
@@ -51,7 +50,6 @@ def test_case_112_parent_deleted_during_its_first_reconcile_leaks_nothing(stage:
     assert _count(stage, stage.home) == 0
 
 
-@pytest.mark.soak
 def test_case_113_parent_with_8000_targets_becomes_ready_and_then_writes_nothing(stage: Stage) -> None:
     places = [stage.namespace(f"n{number}", labels="many") for number in range(8)]
     tenant = stage.tenant(plan=stage.mark)
@@ -127,7 +125,6 @@ def _until(events: Iterator[Event], done: Any) -> Iterator[Event]:
     raise AssertionError("the watch ended before the remaining parent's value was applied")
 
 
-@pytest.mark.soak
 def test_case_115_when_a_namespace_joins_only_that_namespace_is_written(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(f"n{number}", tenant) for number in range(20)]
@@ -151,7 +148,6 @@ def test_case_115_when_a_namespace_joins_only_that_namespace_is_written(stage: S
     assert read == []
 
 
-@pytest.mark.soak
 def test_case_116_idle_controller_with_2000_targets_sends_no_requests(private_stage: Stage) -> None:
     stage = private_stage  # on a shared server, another test's CRD makes the controller list the kinds that it could not find
     manager = stage.manager()

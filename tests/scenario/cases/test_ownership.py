@@ -11,7 +11,7 @@ from tests.support.controller import RunningController
 from tests.support.faults import Call, Faulty, Once, kill_after, kill_before
 from tests.support.stage import RBAC, Stage, config_map, group
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 ORPHAN, MERGE = {"deletion": "Orphan"}, {"creation": "Merge"}
 
@@ -182,7 +182,6 @@ def test_case_044_refused_deletion_stays_in_the_inventory_and_is_retried(stage: 
 
 
 @pytest.mark.parametrize("carried_out", [False, True], ids=["before the write", "before the response"])
-@pytest.mark.soak
 def test_case_046_controller_crash_at_any_write_leaks_nothing(stage: Stage, carried_out: bool) -> None:
     for last in range(1, 20):
         targets = [_here(stage, f"made-{last}-{number}") for number in range(2)]
@@ -209,7 +208,6 @@ def test_case_046_controller_crash_at_any_write_leaks_nothing(stage: Stage, carr
 
 
 @pytest.mark.parametrize("carried_out", [False, True], ids=["before the write", "before the response"])
-@pytest.mark.soak
 def test_case_046_cleanup_is_finished_after_a_crash_at_any_write(stage: Stage, carried_out: bool) -> None:
     for last in range(1, 20):
         targets = [_here(stage, f"unmade-{last}-{number}") for number in range(2)]

@@ -14,7 +14,7 @@ from tests.support.crds import conditions_of
 from tests.support.servers import REAL
 from tests.support.stage import Stage, config_map, group
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 
 def _none(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:

@@ -237,6 +237,7 @@ def test_parameter_values_stay_strings(permits: Permits) -> None:
     absent(permits, ref("v1", "ConfigMap", "seized", permits.home))
 
 
+@pytest.mark.soak
 @pytest.mark.parametrize("quoted", [False, True], ids=["bare", "in quotes"])
 def test_parameters_in_a_text_template_need_no_escaping(permits: Permits, quoted: bool) -> None:
     permits.stage.manager(permits=True)

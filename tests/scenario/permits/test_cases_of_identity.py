@@ -13,7 +13,7 @@ from tests.support.permits import Permits, config_map
 from tests.support.process import failed_start
 from tests.support.stage import GROUP, RBAC
 
-pytestmark = pytest.mark.e2e
+pytestmark = pytest.mark.soak
 
 TEXT: Manifest = {"type": "object", "properties": {"text": {"type": "string"}}}
 
@@ -160,7 +160,6 @@ def rights(plural: str) -> Manifest:
 # 107: permissions that have no effect.
 
 
-@pytest.mark.soak
 def test_controller_that_cannot_impersonate_reports_it_and_exits(permits: Permits, tmp_path: Path) -> None:
     """The API server accepts a RoleBinding for `impersonate`, but the binding has no effect here."""
     stage = permits.stage

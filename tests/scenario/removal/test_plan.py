@@ -36,7 +36,7 @@ def by_kind(report, field):
     return {target["kind"]: target[field] for target in report["targets"] if field in target}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_plan_warns_once_of_each_group_that_creates_unguarded_data(stage, plan):
     stage.manager()
     claims = [claim(name, stage.home) for name in "abcde"]
@@ -51,7 +51,7 @@ def test_plan_warns_once_of_each_group_that_creates_unguarded_data(stage, plan):
     assert warning in text
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_plan_marks_the_deletion_of_data_and_follows_the_flag(stage, plan):
     manager = stage.manager()
     targets = claim(namespace=stage.home), config_map("a", namespace=stage.home)
@@ -64,7 +64,7 @@ def test_plan_marks_the_deletion_of_data_and_follows_the_flag(stage, plan):
     assert (code, by_kind(report, "reason")) == (1, {"PersistentVolumeClaim": "ConfirmationPending", "ConfigMap": "NotWanted"})
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("plan", ["cluster"], indirect=True)
 def test_plan_marks_a_confirmed_recreate(stage, plan):
     manager = stage.manager()
@@ -79,7 +79,7 @@ def test_plan_marks_a_confirmed_recreate(stage, plan):
     assert by_kind(plan(parent)[1], "deletesData") == {"PersistentVolumeClaim": True}
 
 
-@pytest.mark.e2e(but="cluster-policy0-ContentsPending")
+@pytest.mark.soak(but="cluster-policy0-ContentsPending")
 @pytest.mark.parametrize(("policy", "reason"), [(CONFIRM, "ContentsPending"), (ORPHAN, "ContainsOrphan"), ({}, "NotWanted")])
 def test_plan_shows_what_keeps_a_namespace(stage, plan, policy, reason):
     manager = stage.manager()
@@ -90,7 +90,7 @@ def test_plan_shows_what_keeps_a_namespace(stage, plan, policy, reason):
     assert by_kind(plan(parent, namespace(stage), inside)[1], "reason")["Namespace"] == reason
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_plan_shows_the_wait_for_a_source(stage, plan):
     manager = stage.manager()
     source = stage.create(config_map("source", namespace=stage.home))

@@ -103,7 +103,7 @@ def test_every_order_keeps_the_password(stage: TemplateStage, kind: str, entries
     stage.gone(backup.secret, timeout=60)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("kind", CASES)
 def test_a_restored_status_does_not_block_the_instance(stage: TemplateStage, kind: str) -> None:
     """The restored status lists the TargetRecords of the old UID."""
@@ -116,7 +116,7 @@ def test_a_restored_status_does_not_block_the_instance(stage: TemplateStage, kin
     backup.check()
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("kind", CASES)
 def test_a_lost_status_keeps_the_password(stage: TemplateStage, kind: str) -> None:
     backup = Backup(stage, kind)
@@ -127,7 +127,7 @@ def test_a_lost_status_keeps_the_password(stage: TemplateStage, kind: str) -> No
     backup.check()
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("kind", CASES)
 def test_an_instance_from_git_keeps_a_restored_password(stage: TemplateStage, kind: str) -> None:
     """Only the Secret shows that there was a restore."""
@@ -138,7 +138,7 @@ def test_an_instance_from_git_keeps_a_restored_password(stage: TemplateStage, ki
     backup.check()
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("kind", CASES)
 def test_a_target_that_is_not_restored_is_created_after_the_wait(stage: TemplateStage, kind: str) -> None:
     backup = Backup(stage, kind).lose()
@@ -153,7 +153,7 @@ def test_a_target_that_is_not_restored_is_created_after_the_wait(stage: Template
     assert stage.read(backup.secret)["data"] != backup.secret["data"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("entries", [True, False])
 def test_an_ignored_field_keeps_its_restored_value(stage: TemplateStage, entries: bool) -> None:
     backup = Backup(stage, "v2", mode="revert", ignoreFields=["data.password"]).lose()
@@ -162,7 +162,7 @@ def test_an_ignored_field_keeps_its_restored_value(stage: TemplateStage, entries
     backup.check()
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_edit_that_sync_ignores_survives_a_restore(stage: TemplateStage) -> None:
     label = "name: db, labels: {multi-tenant-operator/ignore-resource-updates: ''}"
     backup = Backup(stage, "v1", PASSWORD.replace("name: db", label).replace("{{ randAlphaNum 24 }}", ""), sync=True).lose()
@@ -172,7 +172,7 @@ def test_an_edit_that_sync_ignores_survives_a_restore(stage: TemplateStage) -> N
     backup.check()
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_cluster_instance_waits_for_the_targets_of_a_restored_namespace(stage: TemplateStage) -> None:
     backup = Backup(stage, "cluster")
     namespace = stage.read(ref("v1", "Namespace", backup.space))
@@ -183,7 +183,7 @@ def test_a_cluster_instance_waits_for_the_targets_of_a_restored_namespace(stage:
     backup.check()
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("kind", CASES)
 def test_a_status_that_is_restored_after_the_takeover_is_built_again(stage: TemplateStage, kind: str) -> None:
     """Velero restores the status in a later request."""
@@ -195,7 +195,7 @@ def test_a_status_that_is_restored_after_the_takeover_is_built_again(stage: Temp
     backup.check()
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("kind", ["cluster", "v2"])
 def test_an_update_puts_the_saved_password_back_under_a_frozen_instance(stage: TemplateStage, kind: str) -> None:
     backup = Backup(stage, kind).lose()

@@ -189,7 +189,7 @@ async def test_a_private_chart_is_pulled_and_rendered(bench: Make, charts: Chart
     assert [(one["metadata"]["name"], one["data"]) for one in found] == [("my-app-settings", {"greeting": "my-app"})]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 async def test_wrong_password_is_reported_as_unauthorized(bench: Make, charts: Charts, host: Host) -> None:
     of_chart: Any = {"url": f"http://127.0.0.1:{host.port}", "name": "hello", "version": "1.0.0", **AUTH}
     creds = secret("creds", "foo", username="robot", password="wrong")

@@ -25,7 +25,7 @@ def shared(stage: TemplateStage, kind: str, **sync: object) -> Database:
     return database
 
 
-@pytest.mark.e2e(but="v1")
+@pytest.mark.soak(but="v1")
 @KINDS
 def test_the_key_keeps_its_value_and_later_drift_is_repaired(stage: TemplateStage, kind: str) -> None:
     database = shared(stage, kind)
@@ -41,7 +41,7 @@ def test_the_key_keeps_its_value_and_later_drift_is_repaired(stage: TemplateStag
     database.shows(password=password)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(("kind", "value"), [("v1", "{{ $password }}"), ("v2", "app:{{ $password }}")])
 def test_a_key_that_repeats_a_kept_password_replaces_neither_value(stage: TemplateStage, kind: str, value: str) -> None:
     database = shared(stage, kind)
@@ -56,7 +56,7 @@ def test_a_key_that_repeats_a_kept_password_replaces_neither_value(stage: Templa
     database.shows(edited="done", password=before["password"])
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_ignored_key_does_not_block_the_edit(stage: TemplateStage) -> None:
     database = shared(stage, "v2", ignoreFields=["data.a-token"])
     database.edit_template(gotemplate=with_token("app:{{ $password }}"))

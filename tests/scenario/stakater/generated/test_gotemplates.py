@@ -47,7 +47,7 @@ def test_a_restart_and_repairs_keep_the_values(stage: TemplateStage, kind: str) 
     assert database.content() == before
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @KINDS
 def test_the_advice_keeps_the_values_through_an_edit(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
@@ -60,7 +60,7 @@ def test_the_advice_keeps_the_values_through_an_edit(stage: TemplateStage, kind:
     assert database.content() == before | {"port": "6432", "uri": before["uri"].replace("db:5432", "db:6432")}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @KINDS
 def test_an_edit_generates_new_values_and_reverting_it_brings_the_old_ones_back(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
@@ -72,7 +72,7 @@ def test_an_edit_generates_new_values_and_reverting_it_brings_the_old_ones_back(
     assert database.content() == before
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_refused_edits_lose_no_value(stage: TemplateStage) -> None:
     database = installed(stage, "v2")
     before = database.content()
@@ -84,7 +84,7 @@ def test_refused_edits_lose_no_value(stage: TemplateStage) -> None:
     assert database.content() == before
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @KINDS
 def test_only_a_new_value_of_the_annotation_rotates(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
@@ -98,7 +98,7 @@ def test_only_a_new_value_of_the_annotation_rotates(stage: TemplateStage, kind: 
     assert database.content() == rotated
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_removing_the_annotation_cancels_a_refused_rotation(stage: TemplateStage) -> None:
     database = installed(stage, "v2", GOTEMPLATE.replace("stringData:", "immutable: true\nstringData:"))
     before = database.content()
@@ -108,7 +108,7 @@ def test_removing_the_annotation_cancels_a_refused_rotation(stage: TemplateStage
     database.shows(**before)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @KINDS
 def test_a_field_that_may_not_match_is_reported_until_a_rotation(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
@@ -123,7 +123,7 @@ def test_a_field_that_may_not_match_is_reported_until_a_rotation(stage: Template
     eventually(lambda: database.values()["upper"] == database.values()["password"].upper())
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_password_of_another_parent_is_neither_replaced_nor_revealed(stage: TemplateStage) -> None:
     stage.manager()
     database = Database(stage, "v1")
@@ -137,7 +137,7 @@ def test_the_password_of_another_parent_is_neither_replaced_nor_revealed(stage: 
     assert database.values() == {"password": "of-another-parent"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_refused_copy_names_each_secret_that_needs_another_name(stage: TemplateStage) -> None:
     stage.manager()
     cache = '---\n{apiVersion: v1, kind: Secret, metadata: {name: cache}, stringData: {password: "{{ randAlphaNum 24 }}"}}'
@@ -154,7 +154,7 @@ def test_a_refused_copy_names_each_secret_that_needs_another_name(stage: Templat
     stage.ready(database.instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @KINDS
 def test_the_servers_error_does_not_quote_a_password(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
@@ -164,7 +164,7 @@ def test_the_servers_error_does_not_quote_a_password(stage: TemplateStage, kind:
     assert database.values()["password"] not in stage.ready(database.instance, "False")["message"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_labels_and_the_time_reach_the_objects_and_are_no_edit(stage: TemplateStage) -> None:
     extra = 'year: "{{ now.Year }}", tier: "{{ index .namespace.metadata.labels "tier" }}", port:'
     database = installed(stage, "cluster", GOTEMPLATE.replace("port:", extra))
@@ -175,7 +175,7 @@ def test_labels_and_the_time_reach_the_objects_and_are_no_edit(stage: TemplateSt
     assert {key for key, value in database.content().items() if value != before[key]} == {"tier", "year"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_ignored_fields_are_kept_without_a_warning(stage: TemplateStage) -> None:
     database = installed(stage, "v2", ignoreFields=["data.password", "data.key", "data.uri"])
     before = database.values()
@@ -185,7 +185,7 @@ def test_ignored_fields_are_kept_without_a_warning(stage: TemplateStage) -> None
     database.shows(password=before["password"], uri=before["uri"].replace("db:5432", "db:6432"))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_rotation_keeps_an_ignored_field_and_its_quotes(stage: TemplateStage) -> None:
     database = installed(stage, "v2", ignoreFields=["data.password"])
     before = database.values()
@@ -194,7 +194,7 @@ def test_a_rotation_keeps_an_ignored_field_and_its_quotes(stage: TemplateStage) 
     assert database.values() | {"key": ""} == before | {"key": ""}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("port", ["5432", "6432"])
 def test_an_instance_keeps_its_live_values_when_it_is_no_longer_frozen(stage: TemplateStage, port: str) -> None:
     database = installed(stage, "v1", mode="off")
@@ -206,7 +206,7 @@ def test_an_instance_keeps_its_live_values_when_it_is_no_longer_frozen(stage: Te
     assert database.warning()
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @KINDS
 def test_a_fixed_value_does_not_become_the_generated_password(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind, GOTEMPLATE.replace("randAlphaNum 24", '"changeme"').replace("genPrivateKey", "print"))
@@ -215,7 +215,7 @@ def test_a_fixed_value_does_not_become_the_generated_password(stage: TemplateSta
     eventually(lambda: len(database.values()["password"]) == 24)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @KINDS
 def test_a_damaged_rendering_is_rebuilt_from_the_objects_after_its_deletion(stage: TemplateStage, kind: str) -> None:
     named = "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: run-{{ randNumeric 12 }}}}"
@@ -232,7 +232,7 @@ def test_a_damaged_rendering_is_rebuilt_from_the_objects_after_its_deletion(stag
     assert [path for path in database.restart() if database.space in path] == []
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @KINDS
 def test_an_existing_secret_keeps_its_password(stage: TemplateStage, kind: str) -> None:
     stage.manager()
@@ -241,7 +241,7 @@ def test_an_existing_secret_keeps_its_password(stage: TemplateStage, kind: str) 
     database.install().shows(password="from-the-old-release", uri="postgres://app:from-the-old-release@db:5432")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("remedy", ["annotate", "delete"])
 def test_a_password_in_another_namespace_is_neither_copied_nor_replaced(stage: TemplateStage, remedy: str) -> None:
     stage.manager()
@@ -263,7 +263,7 @@ def test_a_password_in_another_namespace_is_neither_copied_nor_replaced(stage: T
     assert (stage.read(other)["data"] == other["data"]) == (remedy == "annotate")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_secret_that_the_service_account_may_not_read_is_not_overwritten(stage: TemplateStage) -> None:
     class WithoutGet:
         def __init__(self, inner: ApiCluster) -> None:
@@ -285,7 +285,7 @@ def test_a_secret_that_the_service_account_may_not_read_is_not_overwritten(stage
     assert database.values() == {"password": "restored"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_namespace_gets_its_own_password_and_gets_it_again_after_it_was_deselected(stage: TemplateStage) -> None:
     database = installed(stage, "cluster")
     before = database.content()
@@ -298,7 +298,7 @@ def test_a_namespace_gets_its_own_password_and_gets_it_again_after_it_was_desele
     database.shows(**before)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_new_namespace_does_not_get_the_password_of_a_deleted_one(stage: TemplateStage) -> None:
     database = installed(stage, "cluster")
     before = database.values()
@@ -310,7 +310,7 @@ def test_a_new_namespace_does_not_get_the_password_of_a_deleted_one(stage: Templ
     assert database.values()["password"] != before["password"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @KINDS
 def test_the_rendering_is_deleted_with_its_instance(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
@@ -319,7 +319,7 @@ def test_the_rendering_is_deleted_with_its_instance(stage: TemplateStage, kind: 
     assert database.renderings() == []
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_sweep_deletes_only_the_renderings_of_deleted_instances(stage: TemplateStage) -> None:
     database = installed(stage, "v1")
     manager = stage.managers[0]

@@ -53,7 +53,7 @@ def test_a_restored_instance_keeps_the_values_in_any_order(stage: TemplateStage,
     assert database.content() == content
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @KINDS
 def test_an_update_from_a_backup_replaces_the_stored_values(stage: TemplateStage, kind: str) -> None:
     database, content, (secret, _) = backed_up(stage, kind)
@@ -67,7 +67,7 @@ def test_an_update_from_a_backup_replaces_the_stored_values(stage: TemplateStage
     eventually(lambda: database.values()["password"] != content["password"])
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @KINDS
 def test_a_value_that_is_restored_between_the_plan_and_the_apply_is_kept(stage: TemplateStage, kind: str) -> None:
     database, _, _ = backed_up(stage, kind)

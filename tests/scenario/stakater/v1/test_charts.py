@@ -55,6 +55,7 @@ def distributed(stage: TemplateStage, helm: Start, url: str, login: Login) -> No
     stage.ready(many)
 
 
+@pytest.mark.soak
 def test_credentials_settings_and_values_reach_the_chart(stage: TemplateStage, helm: Start, serve: Serve) -> None:
     login = Login()
     repository = Repository(login)
@@ -71,6 +72,7 @@ def test_credentials_settings_and_values_reach_the_chart(stage: TemplateStage, h
     assert live["data"] == {"port": "6379", "redisPort": "6379", "types": "int64 float64", "place": stage.home}
 
 
+@pytest.mark.soak
 def test_a_chart_of_a_registry_is_rendered_into_each_namespace_that_matches(
     stage: TemplateStage, helm: Start, serve: Serve
 ) -> None:
@@ -109,6 +111,7 @@ def test_release_name_defaults_to_the_template_name_and_values_accept_parameters
     assert live["data"] == {"port": "1", "redisPort": "6381", "types": "float64 float64", "place": stage.home}
 
 
+@pytest.mark.soak
 def test_refused_repository_login_is_reported_without_the_password(stage: TemplateStage, helm: Start, serve: Serve) -> None:
     repository = Repository(Login())
     repository.add(chart("redis", "14.6.0"), "redis", "14.6.0")

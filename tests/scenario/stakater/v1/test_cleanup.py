@@ -36,7 +36,7 @@ def marks(live: Manifest) -> list[str]:
     return [key for key in live["metadata"].get("labels") or {} if "copyhold.dev" in key]
 
 
-@pytest.mark.e2e(but="templates.stakater.com")
+@pytest.mark.soak(but="templates.stakater.com")
 @GROUPS
 def test_objects_are_deleted_with_their_instance(stage: TemplateStage, group: str) -> None:
     running = stage.manager()
@@ -50,7 +50,7 @@ def test_objects_are_deleted_with_their_instance(stage: TemplateStage, group: st
     assert [sent for sent in running.writes_since(mark) if "configmaps" in sent.path] == []
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @GROUPS
 def test_objects_are_deleted_with_their_cluster_instance(stage: TemplateStage, group: str) -> None:
     stage.manager()
@@ -66,7 +66,7 @@ def test_objects_are_deleted_with_their_cluster_instance(stage: TemplateStage, g
         stage.gone(target, timeout=COLLECTION)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @GROUPS
 def test_cluster_scoped_object_is_deleted_with_its_template_and_not_its_instance(stage: TemplateStage, group: str) -> None:
     stage.manager()
@@ -82,7 +82,7 @@ def test_cluster_scoped_object_is_deleted_with_its_template_and_not_its_instance
     stage.gone(role(stage), timeout=COLLECTION)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_cascade_orphan_keeps_the_objects(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("settings", SETTINGS)
@@ -95,7 +95,7 @@ def test_cascade_orphan_keeps_the_objects(stage: TemplateStage) -> None:
     assert marks(left) == []
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("sync", [False, True])
 def test_objects_are_deleted_from_a_namespace_that_leaves(stage: TemplateStage, sync: bool) -> None:
     stage.manager()
@@ -117,7 +117,7 @@ def test_objects_are_deleted_from_a_namespace_that_leaves(stage: TemplateStage, 
     assert stage.read(at(stage, stays))["data"] == {"a": "1"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_conflict_over_a_cluster_scoped_object_ends_when_one_namespace_leaves(stage: TemplateStage) -> None:
     stage.manager()
     leaves, stays = (stage.namespace(word, mark=stage.mark) for word in ("leaves", "stays"))
@@ -136,7 +136,7 @@ def test_conflict_over_a_cluster_scoped_object_ends_when_one_namespace_leaves(st
     stage.ready(many)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @GROUPS
 def test_a_template_in_use_waits_for_its_last_instance(stage: TemplateStage, group: str) -> None:
     stage.manager()
@@ -153,7 +153,7 @@ def test_a_template_in_use_waits_for_its_last_instance(stage: TemplateStage, gro
     stage.gone(role(stage), timeout=COLLECTION)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_unused_template_is_deleted_at_once(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("settings", SETTINGS)
@@ -164,7 +164,7 @@ def test_unused_template_is_deleted_at_once(stage: TemplateStage) -> None:
 # One API group takes over from the other.
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("sync", [False, True])
 def test_an_instance_takes_over_from_the_one_of_the_legacy_group(stage: TemplateStage, sync: bool) -> None:
     stage.manager()
@@ -186,7 +186,7 @@ def test_an_instance_takes_over_from_the_one_of_the_legacy_group(stage: Template
     stage.gone(at(stage), timeout=COLLECTION)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_cluster_instance_takes_over_from_the_group_instance(stage: TemplateStage) -> None:
     stage.manager()
     space = stage.namespace("there", mark=stage.mark)
@@ -204,7 +204,7 @@ def test_cluster_instance_takes_over_from_the_group_instance(stage: TemplateStag
     assert stage.read(at(stage, space))["metadata"]["uid"] == uid
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_second_instance_of_the_same_object_reports_controller_taken(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("settings", SETTINGS)

@@ -90,7 +90,7 @@ def test_documented_example_fails_until_its_template_declares_the_parameter(stag
     stage.api.get(deny_cross_traffic(spaces["gamma"])).expect(404)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("operator", ["matchLabels", "In", "Exists"])
 def test_a_pull_secret_is_in_every_namespace_that_matches(stage: TemplateStage, operator: str) -> None:
     key = f"kind-{stage.mark}"
@@ -104,7 +104,7 @@ def test_a_pull_secret_is_in_every_namespace_that_matches(stage: TemplateStage, 
     stage.there(pull_secret(stage.namespace("later", **{key: "build"})))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_instance_with_a_wrong_template_name_is_refused(stage: TemplateStage) -> None:
     stage.manager()
     space = stage.namespace("build", **{f"kind-{stage.mark}": "build"})
@@ -123,7 +123,7 @@ def test_instance_with_a_wrong_template_name_is_refused(stage: TemplateStage) ->
     stage.there(pull_secret(space))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_custom_kind_is_distributed_like_any_other(stage: TemplateStage) -> None:
     """The guide has an unquoted `true` as the label value, which no API server accepts, so the test quotes it."""
     stage.create(sealed_secrets())

@@ -11,7 +11,7 @@ from tests.support.templates import TemplateStage, labelled
 SHARING = pytest.mark.parametrize("shared", [False, True], ids=["namespaced targets", "with a shared target"])
 
 
-@pytest.mark.e2e(but="namespaced targets")
+@pytest.mark.soak(but="namespaced targets")
 @SHARING
 def test_namespace_that_changes_during_the_reconcile_is_deployed(stage: TemplateStage, shared: bool) -> None:
     """The namespace changes just before the records are written."""
@@ -30,7 +30,7 @@ def test_namespace_that_changes_during_the_reconcile_is_deployed(stage: Template
     stage.there(at(stage, space))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @SHARING
 def test_namespace_is_pending_until_its_objects_are_applied(stage: TemplateStage, shared: bool) -> None:
     """Deployed freezes a namespace. If it were reported too early, a crash would leave the namespace empty forever."""
@@ -49,7 +49,7 @@ def test_namespace_is_pending_until_its_objects_are_applied(stage: TemplateStage
     assert {word for space in spaces for word in said_before(space)} == {V1State.PENDING}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("api_version", ["v1", "v2"])
 def test_a_deleted_instance_creates_no_further_object(stage: TemplateStage, api_version: str) -> None:
     space = stage.namespace("here")

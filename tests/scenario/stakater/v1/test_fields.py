@@ -64,7 +64,7 @@ def test_an_expression_without_a_value_removes_its_field(stage: TemplateStage, v
     stage.deployed(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_null_removes_all_nested_fields(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.template("web", app(CONTEXT, FIRST))
@@ -75,7 +75,7 @@ def test_null_removes_all_nested_fields(stage: TemplateStage) -> None:
     assert variables_of(now) == [FIRST]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_item_dropped_from_a_list_is_removed(stage: TemplateStage) -> None:
     stage.manager()
     third = {"name": "THIRD", "value": "3"}

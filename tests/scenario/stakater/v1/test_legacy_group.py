@@ -43,7 +43,7 @@ def test_a_group_instance_distributes_manifests_parameters_and_copies(stage: Tem
         assert {space: deployed[space]["status"] for space in spaces} == dict.fromkeys(spaces, "Deployed")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_parameters_are_pruned_outside_the_spec_and_used_inside_it(stage: TemplateStage) -> None:
     """Template Operator's documentation shows them outside the spec, where the server drops them."""
     build, matched = stage.namespace("build"), stage.namespace("matched", kind=stage.mark)
@@ -63,7 +63,7 @@ def test_parameters_are_pruned_outside_the_spec_and_used_inside_it(stage: Templa
         stage.becomes(expected, lambda live, spec=expected["spec"]: live["spec"] == spec)  # type: ignore[misc]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_tenants_labelled_namespaces_have_the_mandatory_instance(stage: TemplateStage) -> None:
     """A GlobalTenantResource replaces the `templateInstances` field of a Tenant."""
     bluesky, alpha = stage.tenant("bluesky", mandatory=stage.mark), stage.tenant("alpha")

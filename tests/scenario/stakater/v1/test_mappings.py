@@ -31,7 +31,7 @@ def test_objects_of_two_namespaces_are_copied_under_their_names(stage: TemplateS
     assert list(status["mappedConfigmaps"]) == ["configmap-c1"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_secret_is_copied_with_its_type_into_every_namespace_that_matches(stage: TemplateStage) -> None:
     build = stage.namespace("build")
     stage.create(pull_secret(build))
@@ -45,7 +45,7 @@ def test_a_secret_is_copied_with_its_type_into_every_namespace_that_matches(stag
     stage.ready(many)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("group", [V1, LEGACY])
 def test_an_instance_copies_within_its_tenant_and_keeps_the_type(stage: TemplateStage, group: str) -> None:
     build = stage.namespace("build", **{TENANT_LABEL: stage.name("bluesky")})
@@ -66,7 +66,7 @@ def test_an_instance_copies_within_its_tenant_and_keeps_the_type(stage: Template
     stage.there(ref("v1", "ConfigMap", "beside", foreign))  # the rest of the Template is applied
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_missing_source_is_copied_once_it_is_created(stage: TemplateStage) -> None:
     elsewhere = stage.namespace("elsewhere")
     stage.manager()
@@ -79,7 +79,7 @@ def test_missing_source_is_copied_once_it_is_created(stage: TemplateStage) -> No
     stage.deployed(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_key_removed_from_the_source_is_removed_from_its_copies(stage: TemplateStage) -> None:
     elsewhere = stage.namespace("elsewhere")
     original = stage.create(secret("keys", elsewhere) | {"stringData": {"old": "1", "new": "2"}})
@@ -95,7 +95,7 @@ def test_key_removed_from_the_source_is_removed_from_its_copies(stage: TemplateS
     assert sorted(live["data"]) == ["new", "theirs"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_copies_follow_a_recreated_immutable_source(stage: TemplateStage) -> None:
     """Recreating is the only way to rotate an immutable Secret."""
     elsewhere = stage.namespace("elsewhere")
@@ -112,7 +112,7 @@ def test_copies_follow_a_recreated_immutable_source(stage: TemplateStage) -> Non
     stage.becomes(secret("keys", space), lambda live: live["data"] == {"a": "Mg=="})
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_copy_that_cannot_be_written_fails_as_a_mapping(stage: TemplateStage) -> None:
     elsewhere = stage.namespace("elsewhere")
     stage.create(secret("typed", elsewhere) | {"type": "example.com/one"})
@@ -125,7 +125,7 @@ def test_a_copy_that_cannot_be_written_fails_as_a_mapping(stage: TemplateStage) 
     stage.there(config_map("beside", namespace=stage.home))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_parameter_cannot_choose_the_source_of_a_copy(stage: TemplateStage) -> None:
     """Only the author of the Template may decide which Secret is read."""
     elsewhere = stage.namespace("elsewhere")

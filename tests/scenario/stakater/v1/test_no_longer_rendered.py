@@ -20,7 +20,7 @@ def test_object_removed_from_a_template_is_pruned_with_sync(stage: TemplateStage
     assert stage.read(ref("v1", "ConfigMap", "kept", stage.home))["data"] == {"a": "1"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_key_that_an_earlier_release_retained_is_removed(stage: TemplateStage, monkeypatch: pytest.MonkeyPatch) -> None:
     """Release 0.1.0 applied a dropped key again. After the upgrade, only the objects with such a key are written."""
     secret, other = ref("v1", "Secret", "login"), config_map("other", {"a": "1"})
@@ -43,7 +43,7 @@ def test_a_key_that_an_earlier_release_retained_is_removed(stage: TemplateStage,
     assert written == [f"/api/v1/namespaces/{stage.home}/secrets/login"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_copy_outlives_its_source_until_the_mapping_is_removed(stage: TemplateStage) -> None:
     space = stage.namespace("source")
     original = stage.create(config_map("shared", {"a": "1"}, space))
@@ -62,7 +62,7 @@ def test_copy_outlives_its_source_until_the_mapping_is_removed(stage: TemplateSt
     stage.deployed(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_manifest_of_another_namespace_is_refused(stage: TemplateStage) -> None:
     """Its owner would be in another namespace, where the garbage collector does not find it."""
     other = stage.namespace("other")

@@ -30,7 +30,7 @@ def _with_a_status(resource: Resource, event: Event) -> bool:
     return resource.kind == "ClusterTemplateInstance" and "conditions" in event.object.get("status", ())
 
 
-@pytest.mark.e2e(but="templates.stakater.com")
+@pytest.mark.soak(but="templates.stakater.com")
 @GROUPS
 def test_with_sync_an_edit_of_the_template_is_applied_and_drift_repaired(stage: TemplateStage, group: str) -> None:
     stage.manager()
@@ -45,7 +45,7 @@ def test_with_sync_an_edit_of_the_template_is_applied_and_drift_repaired(stage: 
     stage.becomes(at(stage), lambda live: live["metadata"]["uid"] != before)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @GROUPS
 def test_without_sync_deployed_objects_are_not_updated_or_repaired(stage: TemplateStage, group: str) -> None:
     running = stage.manager()
@@ -64,7 +64,7 @@ def test_without_sync_deployed_objects_are_not_updated_or_repaired(stage: Templa
     stage.there(at(stage, name="more"))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_without_sync_each_namespace_keeps_its_first_rendering(stage: TemplateStage) -> None:
     stage.manager()
     early = stage.namespace("early", mark=stage.mark)
@@ -79,7 +79,7 @@ def test_without_sync_each_namespace_keeps_its_first_rendering(stage: TemplateSt
     assert stage.read(at(stage, namespace=early))["data"] == {"a": "1"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_deployed_namespace_is_frozen_before_the_watch_event_arrives(stage: TemplateStage) -> None:
     running = stage.wrapped_manager(partial(LaggingWatches, unseen=_with_a_status))
     early = stage.namespace("early", mark=stage.mark)
@@ -115,7 +115,7 @@ def test_recreated_namespace_gets_its_objects_again(stage: TemplateStage, group:
     stage.there(at(stage, namespace=place))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @GROUPS
 def test_a_dropped_data_key_is_removed_and_a_dropped_label_stays(stage: TemplateStage, group: str) -> None:
     stage.manager()
@@ -130,7 +130,7 @@ def test_a_dropped_data_key_is_removed_and_a_dropped_label_stays(stage: Template
     stage.becomes(at(stage), lambda live: live["data"] == {"theirs": "1"})
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_null_removes_a_field_of_another_field_manager(stage: TemplateStage) -> None:
     stage.manager()
     stage.create(config_map("settings", {"theirs": "1", "kept": "1"}, stage.home))
@@ -141,7 +141,7 @@ def test_null_removes_a_field_of_another_field_manager(stage: TemplateStage) -> 
     stage.becomes(at(stage), lambda live: not live.get("data"))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_empty_data_next_to_string_data_removes_nothing(stage: TemplateStage) -> None:
     """Charts render this when they have values for only one of the two fields."""
     stage.manager()
@@ -152,7 +152,7 @@ def test_empty_data_next_to_string_data_removes_nothing(stage: TemplateStage) ->
     stage.becomes(at(stage, "Secret", "words"), lambda live: live.get("data") == {"a": "Mg=="})
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_item_dropped_from_a_list_is_removed(stage: TemplateStage) -> None:
     stage.manager()
     ports = [{"name": "a", "port": 80}, {"name": "b", "port": 81}]
@@ -163,7 +163,7 @@ def test_item_dropped_from_a_list_is_removed(stage: TemplateStage) -> None:
     stage.becomes(at(stage, "Service", "web"), lambda live: [port["name"] for port in live["spec"]["ports"]] == ["a"])
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_service_account_is_recreated_but_not_repaired(stage: TemplateStage) -> None:
     """Other controllers write to ServiceAccounts."""
     running = stage.manager()
@@ -185,7 +185,7 @@ def test_service_account_is_recreated_but_not_repaired(stage: TemplateStage) -> 
     assert made["automountServiceAccountToken"] is False
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("target", "edit"),
     [
@@ -227,7 +227,7 @@ def test_object_that_ignores_updates_is_written_only_after_a_spec_change_or_dele
     stage.becomes(live, written)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_copies_follow_their_sources(stage: TemplateStage) -> None:
     stage.manager()
     body = {"type": "kubernetes.io/basic-auth", "stringData": {"username": "robot", "password": "one"}}
@@ -245,7 +245,7 @@ def test_copies_follow_their_sources(stage: TemplateStage) -> None:
         stage.becomes(at(stage, "Secret", "registry", space), lambda live: live["data"]["password"] == "dHdv")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_existing_object_is_adopted_and_released(stage: TemplateStage) -> None:
     stage.manager()
     stage.create(config_map("settings", {"theirs": "1"}, stage.home))

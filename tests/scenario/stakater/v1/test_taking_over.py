@@ -33,7 +33,7 @@ def test_frozen_object_is_not_changed(stage: TemplateStage) -> None:
     assert entry == {"status": "Deployed", "templateManifests": "kept"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_object_is_managed_once_sync_is_on_and_deleted_when_its_namespace_leaves(stage: TemplateStage) -> None:
     many, target, space = made_by_the_original(stage)
     stage.manager()
@@ -46,7 +46,7 @@ def test_object_is_managed_once_sync_is_on_and_deleted_when_its_namespace_leaves
     stage.gone(target)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("running", [True, False], ids=["after the takeover", "before the takeover"])
 def test_frozen_object_is_deleted_when_its_namespace_leaves(stage: TemplateStage, running: bool) -> None:
     many, target, space = made_by_the_original(stage)
@@ -73,7 +73,7 @@ def test_frozen_object_is_deleted_when_its_namespace_leaves(stage: TemplateStage
     assert [stage.read(one) for one in others] == others
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_kind_that_cannot_be_listed_does_not_block_the_cleanup_of_others(stage: TemplateStage) -> None:
     many, target, space = made_by_the_original(stage)
     owner, name = target["metadata"]["ownerReferences"][0], space["metadata"]["name"]

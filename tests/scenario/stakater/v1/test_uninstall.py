@@ -45,7 +45,7 @@ def test_keep_leaves_the_objects_of_an_instance(server: Access, stage: TemplateS
     assert not holders(live)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("many", [False, True], ids=["a namespaced instance", "a cluster-wide instance"])
 def test_keep_leaves_the_objects_that_template_operator_created(server: Access, stage: TemplateStage, many: bool) -> None:
     """Frozen objects are in no inventory, but they still have the instance as their controller."""
@@ -71,7 +71,7 @@ def test_keep_leaves_the_objects_that_template_operator_created(server: Access, 
     assert live["data"] == {"a": "1"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_instance_managed_by_template_operator_is_not_changed(server: Access, stage: TemplateStage) -> None:
     template = stage.template("settings", config_map("settings", {"a": "1"}))
     instance = stage.instance("settings", template, stage.home)

@@ -24,7 +24,7 @@ def _nothing(_resource: Resource, _event: Event) -> bool:
     return False
 
 
-@pytest.mark.e2e(but="namespace in the cache")
+@pytest.mark.soak(but="namespace in the cache")
 @pytest.mark.parametrize(
     "unseen", [_nothing, _a_namespace_that_was_made], ids=["namespace in the cache", "namespace not in the cache yet"]
 )
@@ -43,7 +43,7 @@ def test_namespace_and_its_content_are_created_and_deleted_together(stage: Templ
     stage.gone(ref("v1", "Namespace", space), timeout=60)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_crd_and_its_custom_resource_are_created_from_one_render(stage: TemplateStage, unique: Callable[[str], str]) -> None:
     stage.manager()
     word = unique("widget").replace("-", "")
@@ -64,7 +64,7 @@ def test_crd_and_its_custom_resource_are_created_from_one_render(stage: Template
     stage.gone(ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"{word}s.{group}"), timeout=60)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_manifest_for_a_missing_namespace_is_refused_until_the_namespace_exists(stage: TemplateStage) -> None:
     stage.manager()
     space = stage.name("absent")

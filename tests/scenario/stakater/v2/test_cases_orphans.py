@@ -23,7 +23,7 @@ def test_an_object_that_is_annotated_for_an_instance_is_taken_over_by_it(stage: 
     assert after["finalizers"] == [OUTPUT_FINALIZER]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_object_of_the_same_name_is_adopted_and_deleted_with_the_instance(stage: TemplateStage) -> None:
     stage.manager()
     app = config("app", stage.home)
@@ -41,7 +41,7 @@ def test_object_of_the_same_name_is_adopted_and_deleted_with_the_instance(stage:
     stage.gone(app)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_instance_with_a_wiped_status_still_deletes_all_its_objects(stage: TemplateStage) -> None:
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, documents(settings("one"), settings("two")))
@@ -56,7 +56,7 @@ def test_instance_with_a_wiped_status_still_deletes_all_its_objects(stage: Templ
     eventually(lambda: [stage.api.get(config(name, stage.home)).expect(404) for name in ("one", "two")])
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_instance_cleans_up_the_objects_that_template_operator_applied(stage: TemplateStage) -> None:
     """These objects are not in the inventory. Only a label owned by Template Operator's field manager proves ownership."""
     instance = stage.v2_instance("app", stage.v2_template("app", stage.home, settings("one")), stage.home)

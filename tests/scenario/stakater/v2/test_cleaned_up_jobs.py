@@ -8,7 +8,7 @@ from tests.scenario.cases.reconciles import look_again
 from tests.support.workloads import clean_up, job
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_finished_job_loses_its_finalizer_and_is_not_created_again(stage):
     manager, target = stage.manager(), job(stage.home, ttlSecondsAfterFinished=0)
     template = stage.v2_template("app", stage.home, json.dumps(target, indent=1), sync={"mode": "revert"})

@@ -32,7 +32,7 @@ def test_manual_edit_of_a_frozen_object_is_kept(stage: TemplateStage) -> None:
     stage.phase(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_object_that_is_deleted_in_a_frozen_instance_stays_terminating(stage: TemplateStage) -> None:
     manager = stage.manager()
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS)
@@ -51,7 +51,7 @@ def test_an_object_that_is_deleted_in_a_frozen_instance_stays_terminating(stage:
     stage.gone(app)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_object_without_ownership_metadata_outlives_its_instance(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, documents(TEXT, settings("given")), parameters=PARAMETERS)
@@ -66,7 +66,7 @@ def test_object_without_ownership_metadata_outlives_its_instance(stage: Template
     assert "deletionTimestamp" not in stage.read(given)["metadata"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_frozen_instance_does_not_block_the_deletion_of_its_namespace(stage: TemplateStage) -> None:
     stage.manager()
     space = stage.namespace("space")
@@ -79,7 +79,7 @@ def test_frozen_instance_does_not_block_the_deletion_of_its_namespace(stage: Tem
     stage.gone(instance, timeout=60)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_instance_is_frozen_only_after_its_first_success(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, documents(settings("one"), settings("NOT-A-NAME")))
@@ -91,7 +91,7 @@ def test_instance_is_frozen_only_after_its_first_success(stage: TemplateStage) -
     becomes(stage, instance, FROZEN)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_instance_is_not_frozen_while_an_orphan_waits_for_cleanup(stage: TemplateStage) -> None:
     stage.manager()
     stage.api.create(config_map("unrelated", {}, stage.home)).expect(201)
@@ -106,7 +106,7 @@ def test_instance_is_not_frozen_while_an_orphan_waits_for_cleanup(stage: Templat
     stage.read(config("two", stage.home))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_frozen_instance_keeps_its_objects_when_its_template_is_force_deleted(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, TEXT, parameters=PARAMETERS)

@@ -32,7 +32,7 @@ def test_removed_ownership_metadata_is_restored_although_it_is_ignored(stage: Te
     assert metadata["annotations"][INSTANCE_REF] == f"{stage.home}/{name}"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_drift_webhook_label_follows_the_mode_although_labels_are_ignored(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, settings("app"), sync=sync("revert", "metadata.labels"))

@@ -33,7 +33,7 @@ def test_an_instance_waits_for_its_template(stage: TemplateStage) -> None:
     stage.phase(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_one_forbidden_output_prevents_all_writes(stage: TemplateStage) -> None:
     account = stage.service_account("narrow")
     verbs = ["get", "list", "watch", "create", "patch", "update", "delete"]
@@ -50,7 +50,7 @@ def test_one_forbidden_output_prevents_all_writes(stage: TemplateStage) -> None:
     stage.phase(instance, timeout=60)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_object_of_another_existing_instance_is_not_taken_over(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, settings("app", "{for: '{{ .instance.name }}'}"), sync=REVERT)
@@ -82,7 +82,7 @@ REWRITTEN = documents(
 """Objects that the server normalizes: it decodes values, adds defaults, changes units and drops empty fields."""
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("text", [documents(settings("one"), settings("two")), REWRITTEN], ids=["plain", "rewritten by a server"])
 def test_second_reconcile_writes_nothing(stage: TemplateStage, text: str) -> None:
     manager = stage.manager()
@@ -99,7 +99,7 @@ def test_second_reconcile_writes_nothing(stage: TemplateStage, text: str) -> Non
     assert [f"{sent.method} {sent.path}" for sent in manager.writes_since(mark) if "lease" not in sent.path] == []
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_drift_is_reverted_and_a_deleted_object_is_recreated(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, settings("app", "{a: '1', b: '2'}"), sync=REVERT)

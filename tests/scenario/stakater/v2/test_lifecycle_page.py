@@ -46,7 +46,7 @@ def test_lifecycle_page_finalizers_labels_and_field_manager_are_as_documented(st
     assert "ownerReferences" not in metadata
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_lifecycle_page_a_template_stays_while_three_instances_refer_to_it(stage: TemplateStage) -> None:
     stage.manager()
     other = stage.namespace("team-a")

@@ -59,7 +59,7 @@ def _without(stage: TemplateStage, instance: Manifest) -> Manifest:
     return live
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_frozen_instance_names_the_parameter_that_its_outputs_lack(stage: TemplateStage) -> None:
     stage.manager()
     hidden = [{"name": "name", "required": True}]
@@ -72,7 +72,7 @@ def test_a_frozen_instance_names_the_parameter_that_its_outputs_lack(stage: Temp
     assert live["status"]["phase"] == "Ready"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_output_cannot_read_secret_data_or_unrelated_objects(stage: TemplateStage) -> None:
     manager = stage.manager()
     stage.api.create(config_map("theirs", {"a": "hidden"}, stage.home)).expect(201)
@@ -127,7 +127,7 @@ def test_output_keeps_its_value_during_a_brief_read_failure(stage: TemplateStage
     becomes(stage, instance, {"OutputsResolved": ("True", "AllOutputsResolved")}, timeout=60)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_instance_reports_that_its_objects_and_outputs_are_not_watched(stage: TemplateStage) -> None:
     install(stage, definition(stage, version()))
     stage.manager()
@@ -142,7 +142,7 @@ def test_an_instance_reports_that_its_objects_and_outputs_are_not_watched(stage:
     stage.delete(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_from_all_needs_one_watch_for_any_number_of_objects(stage: TemplateStage) -> None:
     """A parent with hundreds of child instances would otherwise use all watches of the controller."""
     stage.manager(streams=1)

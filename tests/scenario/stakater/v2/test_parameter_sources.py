@@ -59,7 +59,7 @@ def test_source_is_read_as_the_service_account_of_the_api_group(stage: TemplateS
     value(stage, "s3cret")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_default_value_replaces_a_forbidden_source(stage: TemplateStage) -> None:
     stage.manager(accounts=acting(stage, limited(stage)))
     given = secret(stage, "s3cret") | {"defaultValue": "open"}
@@ -170,7 +170,7 @@ def test_namespace_selector_follows_namespaces_and_their_objects(stage: Template
     value(stage, "two;")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("failure", "reason"), [("{{ fail `no` }}", "TemplateExecutionFailed"), (settings("Not_a_name"), "ApplyFailed")]
 )
@@ -187,7 +187,7 @@ def test_failed_instance_does_not_block_the_deletion_of_a_namespace(stage: Templ
     assert "deletionTimestamp" not in stage.read(config("near", stage.home))["metadata"]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_named_service_account_must_list_the_namespaces_of_a_selector(stage: TemplateStage) -> None:
     space, account = stage.namespace("a", shared=stage.home), stage.service_account("reader", stage.home)
     stage.api.create(config("one", space)).expect(201)
@@ -204,7 +204,7 @@ def test_named_service_account_must_list_the_namespaces_of_a_selector(stage: Tem
     value(stage, "one;")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage, monkeypatch: pytest.MonkeyPatch) -> None:
     """The limit applies only if the watch of all namespaces is refused."""
     monkeypatch.setattr("manager.controller.source_watches.SourceWatches._is_refused", lambda _self, query: not query.namespace)
@@ -215,7 +215,7 @@ def test_source_beyond_the_watch_limit_is_reported(stage: TemplateStage, monkeyp
     assert message(live, "ParameterWatchesActive").endswith(f": secrets {stage.home}/db")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("text", "parameters", "reason"),
     [

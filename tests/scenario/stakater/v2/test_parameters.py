@@ -26,7 +26,7 @@ def test_a_parameter_that_the_template_does_not_declare_is_refused(stage: Templa
     stage.api.get(config("app", stage.home)).expect(404)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_list_parameter_is_a_list_with_one_match_and_follows_new_objects(stage: TemplateStage) -> None:
     stage.manager()
     label = {"pick": stage.mark}
@@ -42,7 +42,7 @@ def test_list_parameter_is_a_list_with_one_match_and_follows_new_objects(stage: 
     value(stage, "first second ")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_refused_instance_is_admitted_when_its_namespace_gets_the_label(stage: TemplateStage) -> None:
     stage.manager()
     consumer = stage.namespace("consumer")
@@ -54,7 +54,7 @@ def test_a_refused_instance_is_admitted_when_its_namespace_gets_the_label(stage:
     stage.phase(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("mode", ["off", "revert"])
 def test_namespace_that_loses_its_label_keeps_its_objects(stage: TemplateStage, mode: str) -> None:
     manager = stage.manager()
@@ -74,7 +74,7 @@ def test_namespace_that_loses_its_label_keeps_its_objects(stage: TemplateStage, 
     assert stage.read(config("app", consumer)) == before
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("text", "wanted"),
     [

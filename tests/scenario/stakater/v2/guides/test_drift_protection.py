@@ -112,7 +112,7 @@ def image(deployment: Manifest) -> str:
     return found
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_revert_restores_the_image_and_keeps_the_replicas_of_an_autoscaler(stage: TemplateStage) -> None:
     stage.manager()
     (template,) = create(stage, SEARCH)
@@ -131,7 +131,7 @@ def test_revert_restores_the_image_and_keeps_the_replicas_of_an_autoscaler(stage
     stage.delete(instance)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_off_applies_once_and_revert_applies_the_accumulated_changes(stage: TemplateStage) -> None:
     manager = stage.manager()
     (template,) = create(stage, SEED)

@@ -57,7 +57,7 @@ def test_a_dropped_object_is_deleted_after_the_others_are_applied(stage: Templat
         assert path not in written[removed:]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize(
     ("broken", "wanted"),
     [
@@ -96,7 +96,7 @@ def test_a_broken_template_changes_no_object(stage: TemplateStage, broken: str, 
     assert stage.phase(instance)["status"]["phase"] == "Ready"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_refused_deletion_fails_the_instance_until_it_is_allowed(stage: TemplateStage) -> None:
     """Scenario 3 of the guide."""
     stage.manager()
@@ -166,7 +166,7 @@ def test_annotated_objects_stay_when_they_are_dropped_or_their_instance_is_delet
     assert stage.read(config("one", stage.home))["data"] == {"a": "1", "b": "2"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_annotation_on_the_live_object_decides(stage: TemplateStage) -> None:
     """Scenario 4, for a frozen instance whose objects a user annotates just before the deletion."""
     stage.manager()
@@ -182,7 +182,7 @@ def test_the_annotation_on_the_live_object_decides(stage: TemplateStage) -> None
     stage.api.get(config("removed", stage.home)).expect(404)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_later_instance_does_not_remove_the_keys_of_a_kept_object(stage: TemplateStage) -> None:
     """These keys have no field manager, so the API server would remove them together with the last key of the instance."""
     stage.manager()
@@ -197,7 +197,7 @@ def test_a_later_instance_does_not_remove_the_keys_of_a_kept_object(stage: Templ
     assert live.get("data") == {"a": "1"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_an_unknown_deletion_policy_in_the_template_applies_nothing(stage: TemplateStage) -> None:
     stage.manager()
     template = stage.v2_template("app", stage.home, documents(settings("one"), annotated("two", {POLICY: "Retain"})))
@@ -208,7 +208,7 @@ def test_an_unknown_deletion_policy_in_the_template_applies_nothing(stage: Templ
     stage.api.get(config("one", stage.home)).expect(404)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_finalizer_of_another_controller_does_not_block_the_cleanup(stage: TemplateStage) -> None:
     """Scenario 3 of the guide."""
     stage.manager()

@@ -65,7 +65,7 @@ def test_an_instance_with_an_invalid_parameter_fails_until_it_is_corrected(stage
     assert stage.read(config("number", stage.home))["data"] == {"target": "eu-north/logs", "copies": "-2.5e10", "encrypt": "0"}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_default_of_the_wrong_type_makes_the_template_invalid(stage: TemplateStage) -> None:
     stage.manager()
     (template,) = create(stage, TEMPLATE.replace('value: "3"', "value: three"))
@@ -74,7 +74,7 @@ def test_a_default_of_the_wrong_type_makes_the_template_invalid(stage: TemplateS
     assert 'expected number, got "three"' in message(live, "ParametersValid")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_api_server_refuses_a_parameter_that_is_required_and_locked(stage: TemplateStage) -> None:
     """No instance of such a Template could be valid."""
     (template,) = load(stage, TEMPLATE.replace("disableOverride: true", "disableOverride: true, required: true"))

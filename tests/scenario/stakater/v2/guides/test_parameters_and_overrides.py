@@ -73,7 +73,7 @@ def test_an_instance_overrides_one_default_and_keeps_the_others(stage: TemplateS
     assert rendered(stage, instance) == {"workers": "4", "sender": "news@example.com", "token": "", "relay": "", "lists": ""}
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_secret_is_decoded_and_its_rotation_is_applied(stage: TemplateStage) -> None:
     template = mailer(stage)
     (secret,) = create(stage, SECRET, name="smtp", data="{token: first-token}")
@@ -87,7 +87,7 @@ def test_a_secret_is_decoded_and_its_rotation_is_applied(stage: TemplateStage) -
     assert "second-token" not in str(status)
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_field_of_a_named_object_is_a_string(stage: TemplateStage) -> None:
     parameters = """
   - name: relay
@@ -113,7 +113,7 @@ def test_a_field_of_a_named_object_is_a_string(stage: TemplateStage) -> None:
     assert rendered(stage, instance)["relay"] == "192.0.2.25"
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_field_of_all_objects_is_a_list_even_with_one_match(stage: TemplateStage) -> None:
     parameters = """
   - name: lists
@@ -132,7 +132,7 @@ def test_a_field_of_all_objects_is_a_list_even_with_one_match(stage: TemplateSta
     stage.becomes(config("news", stage.home), lambda live: live["data"]["lists"] == "<customers><partners>")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_default_value_replaces_a_missing_source_but_not_an_empty_value(stage: TemplateStage) -> None:
     template = mailer(stage)
     create(stage, SECRET, name="keyless", data="{other: x}")

@@ -89,7 +89,7 @@ def test_a_frozen_instance_shows_an_address_that_is_assigned_later(stage: Templa
     assert conditions(live).items() >= RESOLVED.items()
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_from_all_shows_one_value_for_each_object(stage: TemplateStage) -> None:
     stage.manager()
     (template,) = create(stage, CONSUMERS)

@@ -42,7 +42,7 @@ def test_a_refused_instance_is_applied_once_the_template_lists_its_namespace(sta
     stage.read(config("notice", team))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_namespace_is_allowed_by_its_name_or_by_its_label(stage: TemplateStage) -> None:
     stage.manager()
     paying, tools = stage.namespace("paying", plan="paid"), stage.namespace("tools")

@@ -45,7 +45,7 @@ def test_a_guarded_key_may_be_absent_or_null_and_an_unguarded_key_may_not(stage:
     assert 'no entry for key "tags"' in message(becomes(stage, instance, {"Rendered": ("False", "TemplateExecutionFailed")}))
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_the_functions_of_helm_and_those_that_read_the_environment_are_not_defined(stage: TemplateStage) -> None:
     stage.manager()
     for function in ("toYaml", "fromYaml", "include", "tpl", "lookup", "env", "expandenv", "getHostByName"):
@@ -53,7 +53,7 @@ def test_the_functions_of_helm_and_those_that_read_the_environment_are_not_defin
         assert f'function "{function}" not defined' in message(stage.phase(template, "Invalid"), "Valid")
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 @pytest.mark.parametrize("both", [True, False], ids=["both", "neither"])
 def test_the_api_server_requires_either_a_go_template_or_a_chart(stage: TemplateStage, both: bool) -> None:
     (template,) = load(stage, TEMPLATE, name="engines", expression=GUARDED)

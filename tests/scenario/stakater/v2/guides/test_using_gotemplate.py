@@ -88,7 +88,7 @@ def test_each_document_is_rendered_with_parameters_instance_and_functions(stage:
     assert [each["port"] for each in stage.read(ref("v1", "Service", "checkout", stage.home))["spec"]["ports"]] == [6379]
 
 
-@pytest.mark.e2e
+@pytest.mark.soak
 def test_a_missing_key_passes_the_dry_run_and_fails_the_instance(stage: TemplateStage) -> None:
     stage.manager()
     (template,) = create(stage, TYPO)
