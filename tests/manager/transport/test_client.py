@@ -1,154 +1,28 @@
 """The HTTP client against failing servers, on asyncio and uvloop."""
 
 import asyncio
-import contextlib
 import contextvars
-import functools
-import inspect
-import socket
 import ssl
-import subprocess
-from collections.abc import AsyncIterator, Awaitable, Callable
-from pathlib import Path
-from typing import Any, cast
 
 import pytest
-import uvloop
 
 from apis.problems import Invalid, Unavailable
 from manager.transport import client as client_module
-from manager.transport.client import Client, Stream
-from manager.transport.connections import Connection, Lines
+from manager.transport.client import Client
+from manager.transport.connections import Connection
 from manager.transport.endpoint import Bearer, Endpoint, Response
+from tests.manager.transport.scripted import (
+    HEAD,
+    OK,
+    UNAUTHORIZED,
+    RotatingCredentials,
+    Server,
+    cancel_on_connecting,
+    client,
+    on_both_loops,
+    read_request,
+)
 from tests.support.timeouts import BRIEF, scaled
-
-Handler = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
-OK = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
-
-
-def on_both_loops(test: Callable[..., Awaitable[None]]) -> Callable[..., None]:
-    """Run a test on asyncio's loop and on uvloop, because their transports differ slightly."""
-
-    @pytest.mark.parametrize("loop", [asyncio.new_event_loop, uvloop.new_event_loop], ids=["asyncio", "uvloop"])
-    @functools.wraps(test)
-    def run(loop: Callable[[], asyncio.AbstractEventLoop], **given: object) -> None:
-        async def bounded() -> None:
-            async with asyncio.timeout(scaled(20)):
-                await test(**given)
-
-        with asyncio.Runner(loop_factory=loop) as runner:
-            runner.run(bounded())
-
-    wanted = inspect.signature(test)
-    loop = inspect.Parameter("loop", inspect.Parameter.KEYWORD_ONLY)
-    run.__signature__ = wanted.replace(parameters=[*wanted.parameters.values(), loop])
-    del run.__wrapped__
-    return cast(Callable[..., None], run)
-
-
-async def read_request(reader: asyncio.StreamReader) -> bytes:
-    """Read the headers and the body of one request."""
-    head = await reader.readuntil(b"\r\n\r\n")
-    for line in head.lower().split(b"\r\n"):
-        if line.startswith(b"content-length:"):
-            return head + await reader.readexactly(int(line.partition(b":")[2]))
-    return head
-
-
-class Server:
-    """A server with one scripted handler for each connection. The last handler also serves all further connections."""
-
-    def __init__(self, *script: Handler, tls: ssl.SSLContext | None = None) -> None:
-        self.script = list(script)
-        self.tls = tls
-        self.connections = 0
-        self.requests: list[bytes] = []
-        self.heard = asyncio.Event()
-        self._tasks: set[asyncio.Task[None]] = set()
-
-    async def __aenter__(self) -> "Server":
-        self._server = await asyncio.start_server(self._accept, "127.0.0.1", 0, ssl=self.tls)
-        self.port: int = self._server.sockets[0].getsockname()[1]
-        return self
-
-    async def __aexit__(self, *_: object) -> None:
-        self._server.close()
-        for task in self._tasks:
-            task.cancel()
-        await asyncio.gather(*self._tasks, return_exceptions=True)
-        await self._server.wait_closed()
-
-    def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        handler = self.script[min(self.connections, len(self.script) - 1)]
-        self.connections += 1
-        task = asyncio.ensure_future(self._run(handler, reader, writer))
-        self._tasks.add(task)
-        task.add_done_callback(self._tasks.discard)
-
-    async def _run(self, handler: Handler, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        with contextlib.suppress(ConnectionError, asyncio.IncompleteReadError):
-            try:
-                await handler(reader, writer)
-            finally:
-                writer.close()
-                with contextlib.suppress(ConnectionError, ssl.SSLError):
-                    await writer.wait_closed()
-
-    def hear(self, request: bytes) -> None:
-        """Record a request."""
-        self.requests.append(request)
-        self.heard.set()
-
-    def answering(self, *answers: bytes, then: bytes | None = None) -> Handler:
-        """Send these responses in order. Then close the connection, or keep responding with `then`."""
-
-        async def handler(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-            for answer in answers:
-                self.hear(await read_request(reader))
-                writer.write(answer)
-                await writer.drain()
-            while then is not None:
-                self.hear(await read_request(reader))
-                writer.write(then)
-                await writer.drain()
-
-        return handler
-
-    def silent(self, *answers: bytes) -> Handler:
-        """Send these responses, then read one more request and never respond."""
-
-        async def handler(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-            for answer in answers:
-                self.hear(await read_request(reader))
-                writer.write(answer)
-                await writer.drain()
-            self.hear(await read_request(reader))
-            await asyncio.get_running_loop().create_future()
-
-        return handler
-
-    def dropping(self, *answers: bytes) -> Handler:
-        """Send these responses, then read one more request and close the connection."""
-
-        async def handler(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-            for answer in answers:
-                self.hear(await read_request(reader))
-                writer.write(answer)
-                await writer.drain()
-            self.hear(await read_request(reader))
-
-        return handler
-
-
-@contextlib.asynccontextmanager
-async def client(server: Server, **settings: object) -> AsyncIterator[Client]:
-    """A client for the server."""
-    connecting = {key: settings.pop(key) for key in ("tls", "server_name", "credentials", "prefix") if key in settings}
-    made = Client(Endpoint("127.0.0.1", server.port, **connecting), **settings)  # type: ignore[arg-type]
-    try:
-        yield made
-    finally:
-        await made.close(grace=0.1)
 
 
 @on_both_loops
@@ -387,6 +261,34 @@ async def test_unsolicited_response_closes_the_connection() -> None:
     assert server.connections == 2
 
 
+@on_both_loops
+async def test_request_cancelled_while_connecting_frees_its_slot(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Without TLS, uvloop closes such a connection without calling `connection_lost`."""
+    server = Server()
+    server.script = [server.answering(then=OK)]
+    async with server, client(server, connections=1) as http:
+        first = asyncio.create_task(http.request("GET", "/"))
+        cancel_on_connecting(monkeypatch, Connection, first)
+        with pytest.raises(asyncio.CancelledError):
+            await first
+        assert (await http.request("GET", "/", timeout=scaled(2))).body == b"ok"
+
+
+@on_both_loops
+async def test_no_spare_connection_is_opened_behind_a_request_that_is_not_slow(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(client_module, "SPARE_AFTER", 3600.0)
+    server = Server()
+    server.script = [server.silent()]
+    async with server, client(server, connections=1, spare=5) as http:
+        requests = [asyncio.ensure_future(http.request("GET", "/")) for _ in range(4)]
+        await server.heard.wait()
+        http._grant_spares(asyncio.get_running_loop())
+        assert http._slots == 1
+        for request in reversed(requests):
+            request.cancel()
+        await asyncio.gather(*requests, return_exceptions=True)
+
+
 # The gate, which returns the remaining time of the replica's Lease
 
 
@@ -496,28 +398,6 @@ async def test_an_urgent_request_does_not_wait_behind_slow_writes(purpose) -> No
 # Credentials
 
 
-class RotatingCredentials:
-    """Credentials that change to the next token at each renewal. An empty token means that there is none yet."""
-
-    def __init__(self, *tokens: str) -> None:
-        self.tokens = list(tokens)
-        self.refused: list[str | None] = []
-
-    def header(self) -> str | None:
-        return f"Authorization: {self.tokens[0]}\r\n" if self.tokens[0] else None
-
-    async def renew(self, refused: str | None) -> bool:
-        """Change to the next token, if there is one."""
-        self.refused.append(refused)
-        if len(self.tokens) == 1:
-            return False
-        self.tokens.pop(0)
-        return True
-
-
-UNAUTHORIZED = b"HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n"
-
-
 @on_both_loops
 async def test_write_is_retried_once_with_renewed_credentials_after_a_401() -> None:
     """The server sends 401 before it executes a request, so a write is safe to repeat."""
@@ -596,162 +476,6 @@ def test_authority_has_brackets_only_for_ipv6(host: str, authority: str) -> None
     assert Endpoint(host, 6443).authority == authority
 
 
-# Streams
-
-HEAD = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
-END = b"0\r\n\r\n"
-
-
-def chunk(data: bytes) -> bytes:
-    """One chunk of a chunked body."""
-    return f"{len(data):x}\r\n".encode() + data + b"\r\n"
-
-
-async def gather(stream: Stream, into: list[bytes]) -> None:
-    """Append the lines one by one, to keep those that arrive before an error."""
-    async for line in stream:
-        into.append(line)  # noqa: PERF401 - a comprehension would lose the lines
-
-
-@on_both_loops
-async def test_stream_yields_lines_regardless_of_chunk_boundaries() -> None:
-    server = Server()
-    server.script = [server.answering(HEAD + chunk(b"one\ntw") + chunk(b"o\n\nthree\nfo") + chunk(b"ur") + END)]
-    async with server, client(server) as http, http.stream("/watch", query="watch=1") as stream:
-        assert stream.status == 200
-        assert [line async for line in stream] == [b"one", b"two", b"", b"three", b"four"]
-    assert server.requests[0].startswith(b"GET /watch?watch=1 HTTP/1.1\r\n")
-
-
-@on_both_loops
-async def test_a_line_may_have_many_megabytes() -> None:
-    big = b"x" * 5_000_000
-    server = Server()
-    body = b"".join(chunk(big[start : start + 60_000]) for start in range(0, len(big), 60_000))
-    server.script = [server.answering(HEAD + chunk(b"small\n") + (body + chunk(b"\n")) * 3 + END)]
-    async with server, client(server) as http, http.stream("/") as stream:
-        lengths = [len(line) async for line in stream]
-    assert lengths == [5, 5_000_000, 5_000_000, 5_000_000]
-
-
-@on_both_loops
-async def test_backpressure_loses_and_reorders_no_line() -> None:
-    lines = [f"{number}".encode() * 20 for number in range(40_000)]
-    text = b"\n".join(lines) + b"\n"
-    server = Server()
-    server.script = [server.answering(HEAD + b"".join(chunk(text[at : at + 8191]) for at in range(0, len(text), 8191)) + END)]
-    got = []
-    async with server, client(server) as http, http.stream("/") as stream:
-        async for line in stream:
-            got.append(line)
-            if len(got) % 1000 == 0:
-                await asyncio.sleep(0)
-    assert got == lines
-
-
-@on_both_loops
-async def test_interrupted_stream_yields_no_partial_line() -> None:
-    server = Server()
-    server.script = [server.answering(HEAD + chunk(b"one\nhal"))]
-    got: list[bytes] = []
-    async with server, client(server) as http, http.stream("/") as stream:
-        with pytest.raises(Unavailable, match="cut"):
-            await gather(stream, got)
-    assert got == [b"one"]
-
-
-@pytest.mark.e2e
-@on_both_loops
-async def test_silent_stream_times_out() -> None:
-    server = Server()
-
-    async def handler(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        await read_request(reader)
-        writer.write(HEAD + chunk(b"one\n"))
-        await asyncio.get_running_loop().create_future()
-
-    server.script = [handler]
-    got: list[bytes] = []
-    async with server, client(server) as http, http.stream("/", read_timeout=BRIEF) as stream:
-        with pytest.raises(Unavailable, match="silent for"):
-            await gather(stream, got)
-    assert got == [b"one"]
-
-
-@pytest.mark.e2e
-@on_both_loops
-async def test_stream_times_out_without_response_headers() -> None:
-    server = Server()
-    server.script = [server.silent()]
-    async with server, client(server) as http:
-        with pytest.raises(Unavailable, match="no answer in time"):
-            async with http.stream("/", timeout=BRIEF):
-                pass
-
-
-@pytest.mark.parametrize("part", [b"", b"HTTP/1.1 200", b"hello\r\n\r\n"])
-@on_both_loops
-async def test_stream_with_incomplete_or_invalid_headers_is_unavailable(part: bytes) -> None:
-    server = Server()
-    server.script = [server.answering(part)]
-    async with server, client(server) as http:
-        with pytest.raises(Unavailable):
-            async with http.stream("/"):
-                pass
-
-
-@on_both_loops
-async def test_error_body_of_a_refused_stream_can_be_read() -> None:
-    server = Server()
-    server.script = [server.answering(b"HTTP/1.1 410 Gone\r\nRetry-After: 1\r\nContent-Length: 9\r\n\r\ntoo\nold\n\n")]
-    async with server, client(server) as http, http.stream("/") as stream:
-        assert (stream.status, stream.header("retry-after")) == (410, "1")
-        assert await stream.read() == b"too\nold\n"
-
-
-@on_both_loops
-async def test_a_stream_renews_refused_credentials_once() -> None:
-    server = Server()
-    server.script = [server.answering(UNAUTHORIZED), server.answering(HEAD + chunk(b"one\n") + END)]
-    async with server, client(server, credentials=RotatingCredentials("old", "new")) as http, http.stream("/") as stream:
-        assert [line async for line in stream] == [b"one"]
-
-
-@on_both_loops
-async def test_streams_do_not_count_towards_the_connection_limit() -> None:
-    server = Server()
-
-    async def endless(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        await read_request(reader)
-        writer.write(HEAD)
-        await asyncio.get_running_loop().create_future()
-
-    server.script = [endless, endless, server.answering(then=OK)]
-    async with server, client(server, connections=1) as http, http.stream("/1"), http.stream("/2"):
-        assert (await http.request("GET", "/")).body == b"ok"
-
-
-@on_both_loops
-async def test_leaving_a_stream_closes_its_connection() -> None:
-    server = Server()
-    closed = asyncio.Event()
-
-    async def handler(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        await read_request(reader)
-        writer.write(HEAD + chunk(b"one\n"))
-        with contextlib.suppress(ConnectionError):
-            await reader.read()
-        closed.set()
-
-    server.script = [handler]
-    async with server, client(server) as http:
-        async with http.stream("/") as stream:
-            async for line in stream:
-                assert line == b"one"
-                break
-        await asyncio.wait_for(closed.wait(), scaled(2))
-
-
 # Closing the client
 
 
@@ -812,155 +536,6 @@ async def test_closing_aborts_streams_and_requests_that_exceed_the_grace_period(
         with pytest.raises(Unavailable) as caught:
             await request
         assert caught.value.maybe_done
-
-
-# TLS
-
-
-@pytest.fixture(scope="module")
-def certificates(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A test CA (`ca.pem`), with certificates for `server.test` and for a client."""
-    folder = tmp_path_factory.mktemp("certificates")
-
-    def openssl(*arguments: str) -> None:
-        subprocess.run(["openssl", *arguments], cwd=folder, check=True, capture_output=True)
-
-    curve = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes")
-    openssl("req", "-x509", *curve, "-keyout", "ca.key", "-out", "ca.pem", "-subj", "/CN=ca", "-days", "2")
-    for name in ("server.test", "client"):
-        openssl("req", *curve, "-keyout", f"{name}.key", "-out", f"{name}.csr", "-subj", f"/CN={name}")
-        (folder / "extensions").write_text(f"subjectAltName=DNS:{name}\n")
-        signing = ("-CA", "ca.pem", "-CAkey", "ca.key", "-CAcreateserial", "-days", "2", "-extfile", "extensions")
-        openssl("x509", "-req", "-in", f"{name}.csr", "-out", f"{name}.pem", *signing)
-    return folder
-
-
-def serving(certificates: Path, *, ask: bool = False) -> ssl.SSLContext:
-    """The server's TLS context. With `ask`, it requires a client certificate."""
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(certificates / "server.test.pem", certificates / "server.test.key")
-    if ask:
-        context.load_verify_locations(certificates / "ca.pem")
-        context.verify_mode = ssl.CERT_REQUIRED
-    return context
-
-
-def trusting(certificates: Path) -> ssl.SSLContext:
-    """The client's TLS context."""
-    context = ssl.create_default_context(cafile=str(certificates / "ca.pem"))
-    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-    return context
-
-
-@on_both_loops
-async def test_requests_and_streams_work_over_tls(certificates: Path) -> None:
-    server = Server(tls=serving(certificates))
-    server.script = [server.answering(then=OK), server.answering(HEAD + chunk(b"one\n") + END)]
-    async with server, client(server, tls=trusting(certificates), server_name="server.test") as http:
-        for _ in range(3):
-            assert (await http.request("PATCH", "/", body=b"x" * 300_000)).body == b"ok"
-        async with http.stream("/") as stream:
-            assert [line async for line in stream] == [b"one"]
-    assert server.connections == 2
-
-
-@pytest.mark.filterwarnings("ignore::ResourceWarning")  # asyncio's own server leaves a transport after a failed handshake
-@on_both_loops
-async def test_a_server_with_another_name_is_not_trusted(certificates: Path) -> None:
-    server = Server(tls=serving(certificates))
-    server.script = [server.answering(then=OK)]
-    async with server, client(server, tls=trusting(certificates), server_name="other.test") as http:
-        with pytest.raises(Unavailable, match=r"certificate of 127.0.0.1:\d+ is not trusted: .*other.test") as caught:
-            await http.request("PATCH", "/", body=b"x")
-    assert not caught.value.maybe_done
-    assert server.requests == []
-
-
-@on_both_loops
-async def test_client_certificate_is_presented(certificates: Path) -> None:
-    server = Server(tls=serving(certificates, ask=True))
-    server.script = [server.answering(then=OK)]
-    context = trusting(certificates)
-    context.load_cert_chain(certificates / "client.pem", certificates / "client.key")
-    async with server, client(server, tls=context, server_name="server.test") as http:
-        assert (await http.request("GET", "/")).body == b"ok"
-
-
-@on_both_loops
-async def test_dropped_tls_connection_follows_the_same_retry_rules(certificates: Path) -> None:
-    server = Server(tls=serving(certificates))
-    server.script = [
-        server.dropping(OK),
-        server.answering(OK),
-        server.answering(b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nabc"),
-    ]
-    async with server, client(server, tls=trusting(certificates), server_name="server.test") as http:
-        await http.request("GET", "/1")
-        assert (await http.request("GET", "/2")).body == b"ok"
-        with pytest.raises(Unavailable) as caught:
-            await http.request("PATCH", "/3", body=b"x")
-    assert caught.value.maybe_done
-
-
-def cancel_on_connecting(monkeypatch: pytest.MonkeyPatch, wire: type[asyncio.Protocol], task: "asyncio.Task[Any]") -> None:
-    """Cancel a task after its connection opens, but before the task resumes."""
-    made = wire.connection_made
-
-    def cancelling(protocol: asyncio.Protocol, transport: asyncio.BaseTransport) -> None:
-        made(protocol, transport)
-        task.cancel()
-
-    monkeypatch.setattr(wire, "connection_made", cancelling)
-
-
-@on_both_loops
-async def test_request_cancelled_while_connecting_frees_its_slot(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Without TLS, uvloop closes such a connection without calling `connection_lost`."""
-    server = Server()
-    server.script = [server.answering(then=OK)]
-    async with server, client(server, connections=1) as http:
-        first = asyncio.create_task(http.request("GET", "/"))
-        cancel_on_connecting(monkeypatch, Connection, first)
-        with pytest.raises(asyncio.CancelledError):
-            await first
-        assert (await http.request("GET", "/", timeout=scaled(2))).body == b"ok"
-
-
-@on_both_loops
-async def test_stream_cancelled_while_connecting_does_not_wait_for_the_tls_shutdown(
-    certificates: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """By default, the event loop keeps the socket open until the server confirms the shutdown."""
-    ended = asyncio.Event()
-    monkeypatch.setattr(Lines, "connection_lost", lambda *_: ended.set())
-    context = serving(certificates)
-    context.num_tickets = 0
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        http = Client(Endpoint("127.0.0.1", listener.getsockname()[1], tls=trusting(certificates), server_name="server.test"))
-        opening = asyncio.create_task(http.stream("/").__aenter__())
-        cancel_on_connecting(monkeypatch, Lines, opening)
-        accepted, _ = await asyncio.to_thread(listener.accept)
-        with context.wrap_socket(accepted, server_side=True, do_handshake_on_connect=False) as silent:
-            with contextlib.suppress(ssl.SSLEOFError, ConnectionError):  # the client may disconnect before the handshake ends
-                await asyncio.to_thread(silent.do_handshake)
-            with pytest.raises(asyncio.CancelledError):
-                await opening
-            await asyncio.wait_for(ended.wait(), scaled(2))
-
-
-@on_both_loops
-async def test_no_spare_connection_is_opened_behind_a_request_that_is_not_slow(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(client_module, "SPARE_AFTER", 3600.0)
-    server = Server()
-    server.script = [server.silent()]
-    async with server, client(server, connections=1, spare=5) as http:
-        requests = [asyncio.ensure_future(http.request("GET", "/")) for _ in range(4)]
-        await server.heard.wait()
-        http._grant_spares(asyncio.get_running_loop())
-        assert http._slots == 1
-        for request in reversed(requests):
-            request.cancel()
-        await asyncio.gather(*requests, return_exceptions=True)
 
 
 @pytest.mark.parametrize("streaming", [False, True], ids=["request", "stream"])
