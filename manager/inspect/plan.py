@@ -43,7 +43,7 @@ from policy.plan.decide import Decision
 from policy.plan.hints import source_hints
 from policy.plan.takeovers import describe_notes
 from policy.record_index import indexed
-from policy.rollout.progress import Progress, Requests
+from policy.rollout.progress import Phase, Progress, Requests
 from policy.rollout.revision import begin
 from policy.stakater.v1deletion import leave
 from policy.tenancy import TenantSource, as_member, labels_of, why_unknown
@@ -198,14 +198,14 @@ async def _report(planner: Planner, cache: Cache, inventory: Inventories, parent
     report = replace(report, warnings=(*takeovers, *unguarded))
     if intent.rollout is None:
         return report
-    survey = Survey(intent, intent.rollout, Progress.of(parent.status).items)
+    stored = Progress.of(parent.status)
+    survey = Survey(intent, intent.rollout, stored.items)
     await survey.add(parent, proposal, reads)
-    survey.conclude(indexed(records))
-    return _with_waves(report, survey)
+    survey.conclude(indexed(records), is_running=stored.phase is not Phase.COMPLETE)
+    return _with_waves(report, survey, stored)
 
 
-def _with_waves(report: PlanReport, survey: Survey) -> PlanReport:
-    stored = Progress.of(report.parent.status)
+def _with_waves(report: PlanReport, survey: Survey, stored: Progress) -> PlanReport:
     progress = begin(stored, survey.fleet, survey.revision(stored), Requests.of(report.parent.annotations))
     notes = (*report.notes, *survey.fleet.hints, *rollout_notes(progress, report.parent))
     return replace(report, notes=notes, waves=tuple(planned_waves(progress, survey.fleet)))

@@ -82,7 +82,7 @@ class Survey(Findings):
         for source, readers in proposal.readers.items():
             self._readers[source].update(reader for reader in readers if not reader.for_item)
 
-    def conclude(self, records: RecordIndex, *, is_running: bool = False) -> None:
+    def conclude(self, records: RecordIndex, *, is_running: bool) -> None:
         """Compute the results, after all units are planned. A rollout `is_running` if its records have their baselines."""
         if self._item_digests and self._earlier_items is None:
             self._excused = with_new(self._excused, records.values(), self._item_digests, is_running=is_running)
