@@ -18,6 +18,7 @@ ANY_UNIT = "*"
 """In a queued part: every unit may have the item."""
 
 _SEPARATOR = "|"
+_WITH_SPEC = f"{SEVERAL}+"
 
 
 def is_single(item: str) -> bool:
@@ -30,14 +31,23 @@ def is_several(item: str) -> bool:
     return item.startswith(SEVERAL)
 
 
+def is_shared_with_spec(item: str) -> bool:
+    """Whether this name stands for several items, and for a rendering that depends on none of a unit's own items."""
+    return item.startswith(_WITH_SPEC)
+
+
 def several(items: Collection[str], *, with_namespace: bool = False) -> str:
-    """The name for these items together: `* NAMESPACE/DIGESTS`. A part that is unknown or too long is left out."""
+    """The name for these items together: `* NAMESPACE/DIGESTS`. A part that is unknown or too long is left out.
+
+    An empty item stands for the spec. The name then starts with `*+`.
+    """
     namespaces = {item_key(item).namespace for item in items if item}
     namespace = namespaces.pop() if with_namespace and len(namespaces) == 1 else ""
-    found = [_digests(item) for item in items if item]
+    found = [listed_digests(item) for item in items if item]
     digests = frozenset[str]().union(*found)
     listed = ".".join(sorted(digests)) if all(found) and len(digests) <= MAX_LISTED else ""
-    return f"{SEVERAL} {namespace}/{listed}".removesuffix(" /")
+    mark = _WITH_SPEC if any(not item or is_shared_with_spec(item) for item in items) else SEVERAL
+    return f"{mark} {namespace}/{listed}".removesuffix(" /")
 
 
 class ItemSet:
@@ -51,35 +61,18 @@ class ItemSet:
 
     def add(self, item: str) -> None:
         """Add a name."""
-        digests = _digests(item)
+        digests = listed_digests(item)
         self._digests |= digests
         self._has_unlisted |= not digests
 
     def may_overlap(self, item: str) -> bool:
         """Whether the set may contain an item that this name stands for."""
-        digests = _digests(item)
+        digests = listed_digests(item)
         return self._has_unlisted or bool(digests & self._digests if digests else self._digests)
 
 
-class PartIndex:
-    """Finds the parts of the items that a name lists."""
-
-    def __init__(self, parts: Iterable[str]) -> None:
-        self._by_digest: dict[str, list[str]] = {}
-        for name in parts:
-            for digest in _digests(split_part(name)[1]):
-                self._by_digest.setdefault(digest, []).append(name)
-
-    def of(self, item: str) -> list[str]:
-        """The result is empty for more than `MAX_LISTED` items."""
-        return [name for digest in _digests(item) for name in self._by_digest.get(digest, ())]
-
-    def has_all(self, item: str) -> bool:
-        """Whether each listed item has a part."""
-        return all(digest in self._by_digest for digest in _digests(item))
-
-
-def _digests(item: str) -> frozenset[str]:
+def listed_digests(item: str) -> frozenset[str]:
+    """A digest for each item that a name stands for. The set is empty for more than `MAX_LISTED` items."""
     if is_several(item):
         return frozenset(item_key(item).name.split(".")) - {""}
     return frozenset({blake2b(item.encode(), digest_size=4).hexdigest()})

@@ -20,7 +20,7 @@ from policy.copies import is_helm_release
 from policy.plan.apply_condition import identifiers
 from policy.plan.feedback import Screened, cycle_finding, is_ancestor
 from policy.plan.hints import Finding, copy_finding, helm_finding, keys_finding, renames_finding, where_finding
-from policy.plan.item_edits import item_digest
+from policy.plan.item_edits import item_digest, selection_digest
 from policy.plan.queries import depends_on_item, templated_texts
 from policy.ssa.lineage import NO_LINEAGE, Lineage, queries_among
 from policy.tenancy import Tenancy, TenantSource, Unit
@@ -94,12 +94,13 @@ class Jobs:
         objects = inputs.visible(found.items, status=query.status)
         verdicts = await self._where(query, found, variables | {"context": context.lists}, place)
         self._report_where(subject, query, verdicts, place)
+        selection = selection_digest(subject.group, inputs.intent.scope.kind)
 
         async def job(manifest: Manifest, ancestors: frozenset[str], verdict: bool | Problem) -> Prepared:
             key = Ref.of(manifest).key
             own = subject._replace(item=str(key))
             if subject.owns_items_in(key.namespace):
-                inputs.item_digests[part(own.unit.key, own.item), own.ref.path] = item_digest(query, manifest)
+                inputs.item_digests[part(own.unit.key, own.item), own.ref.path] = item_digest(query, manifest, selection)
             if isinstance(verdict, Problem):
                 return _failure(own, verdict)
             lineage = context.lineage.joined(Lineage(frozenset({found.query}), queries_among(ancestors)))

@@ -32,7 +32,7 @@ from policy.plan.deletion import blocked_by
 from policy.plan.departure import departures
 from policy.plan.gate import Open, gate
 from policy.plan.hints import Finding, ScopeHints, scope_hints
-from policy.plan.item_edits import with_item_edits
+from policy.plan.item_edits import selection_digests, with_item_edits
 from policy.plan.items import may_be_kept_elsewhere
 from policy.plan.merge_guards import guarded
 from policy.plan.order import Plan, in_apply_order
@@ -122,8 +122,8 @@ async def plan_units(
     items = [guarded(item, intent, owner.manager) async for item in paced(items)]
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)
     if intent.rollout is not None and any(group.for_each for group in intent.groups):
-        failed = (problem.item for problem in rendering.problems if problem.item)
-        plan = with_item_edits(plan, inputs.item_digests, parent.generation, failed)
+        failed = (problem.part for problem in rendering.problems if problem.item)
+        plan = with_item_edits(plan, inputs.item_digests, parent.generation, failed, selection_digests(intent))
     return Proposal(
         plan=plan if owner.traits.all_or_nothing else numbered(plan, records, inputs.bases.follows),
         identity=actor.identity,

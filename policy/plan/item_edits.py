@@ -1,23 +1,27 @@
 """Tells the edits of an item from those of its parent, with the digests in the records."""
 
-from collections.abc import Iterable, Mapping
+import re
+from collections.abc import Container, Iterable, Mapping
 from dataclasses import replace
 from functools import cached_property
 from typing import NamedTuple
 
-from apis.intent import Query
+from apis.intent import Group, Intent, Query, ScopeKind
 from apis.meta import Key, Manifest
-from apis.parts import ItemSet, PartIndex, is_several
+from apis.parts import is_several, is_shared_with_spec
 from apis.record import SHARED, Record
 from policy.kube.contents import grants_access, has_data
 from policy.plan.changes import with_record
 from policy.plan.decision import Decision
 from policy.plan.order import Plan
+from policy.plan.part_index import PartIndex
 from policy.plan.subjects import loses_people
 from policy.ssa.payload import digest_of
 
 ItemDigests = Mapping[tuple[str, str], str]
 """The digest of each item, by part and group."""
+
+_SHARED_INPUT = re.compile("context|parent")
 
 
 class ItemDigest(NamedTuple):
@@ -26,28 +30,45 @@ class ItemDigest(NamedTuple):
     form: str = ""  # how the query shows the item; only the contents of one form can be compared
     content: str = ""
     rendering: str = ""  # the last planned manifest of a role or a binding, or `@` and a generation that drops the target
+    selection: str = ""  # `selection_digest` of the group that has selected the item
+
+    def __str__(self) -> str:
+        return "/".join(self)
 
     @classmethod
     def parse(cls, text: str) -> "ItemDigest":
         """A missing part is empty."""
-        return cls(*text.split("/", 2))
+        return cls(*text.split("/", 3))
 
     def is_edit_of(self, earlier: "ItemDigest") -> bool:
         """Whether the item is known to have changed."""
         return self.form == earlier.form and self.content != earlier.content
 
 
-def item_digest(query: Query, manifest: Manifest) -> str:
-    """The form and the content. A parent's status does not count, because it may contain this very digest."""
+def selection_digest(group: Group, scope: ScopeKind) -> str:
+    """A digest of the fields that select a group's items. It is empty if they may read something else that rolls out."""
+    if group.for_each is None or _SHARED_INPUT.search(repr(group.for_each)):
+        return ""
+    return digest_of([scope, group.for_each, group.namespace_selector, group.namespace_names])[:8]
+
+
+def selection_digests(intent: Intent) -> set[str]:
+    """Those of all groups."""
+    return {selection_digest(group, intent.scope.kind) for group in intent.groups} - {""}
+
+
+def item_digest(query: Query, manifest: Manifest, selection: str = "") -> str:
+    """An `ItemDigest` without a rendering. A parent's status does not count, because it may contain this very digest."""
     if query.kind.endswith("TenantResource"):
         manifest = manifest | {"status": None}
-    return f"{digest_of([query.api_version, query.kind, query.status])[:4]}/{digest_of(manifest)}"
+    form = digest_of([query.api_version, query.kind, query.status])[:4]
+    return str(ItemDigest(form, digest_of(manifest), selection=selection))
 
 
 def recorded_digest(item: str, target: Key, payload: str, *, in_waves: bool) -> str:
     """`Record.item_digest`, from the digest of the item. It is left out where no rollout needs it, to save status writes."""
     if grants_access(target):
-        return f"{item}/{payload[:8]}"
+        return str(ItemDigest.parse(item)._replace(rendering=payload[:8]))
     return item if in_waves else ""
 
 
@@ -64,23 +85,25 @@ def is_outdated(record: Record, present: Iterable[ItemDigest]) -> bool:
     return any(each.is_edit_of(ItemDigest.parse(record.item_digest)) for each in present)
 
 
-def with_item_edits(plan: Plan, digests: ItemDigests, generation: int, failed: Iterable[str] = ()) -> Plan:
+def with_item_edits(
+    plan: Plan, digests: ItemDigests, generation: int, failed: Iterable[str] = (), selections: Container[str] = ()
+) -> Plan:
     """Set `skips_wave` for the targets of the items that have left, and for the access that an item may have withdrawn.
 
-    The previous spec is not stored, so only the present one can end that access. `failed` has the items that it cannot render.
+    The previous spec is not stored, so only the present one can end that access. `failed` has the parts that it cannot render.
     """
-    edits = _Edits(plan, digests, generation, ItemSet(failed))
+    edits = _Edits(plan, digests, generation, PartIndex(failed), selections)
     return plan.having(map(edits.marked, plan.decisions))
 
 
 class _Edits:
     """Compares the records of one plan with its items. The record of several items has the digest of one of them."""
 
-    def __init__(self, plan: Plan, digests: ItemDigests, generation: int, failed: ItemSet) -> None:
+    def __init__(self, plan: Plan, digests: ItemDigests, generation: int, failed: PartIndex, selections: Container[str]) -> None:
+        self._selections = selections
         self._failed = failed
         self._present = by_part(digests)
         self._unrendered = f"@{generation}"
-        self._plain_kinds = {each.key.kind for each in plan.decisions if each.item.desired and not each.source.item}
         edited = [each for each in plan.decisions if self._is_access(each) and _may_withdraw(each, self._versions(each), plan)]
         self._edited = {each.key for each in edited}
         self._hastened = {part for each in edited if _hastens_its_items(each) for part in self._parts(each)}
@@ -90,17 +113,18 @@ class _Edits:
         record = decision.item.record
         if decision.key in self._edited or self._follows(decision):
             return replace(decision, skips_wave=True)
-        if record is None or not record.item or decision.item.desired is not None or self._may_be_plain(record):
+        if record is None or not record.item or decision.item.desired is not None or is_shared_with_spec(record.item):
             return decision
 
         before = ItemDigest.parse(record.item_digest)
         versions = self._versions(decision)
         if not versions:
-            has_left = decision.item.known and before.rendering == self._unrendered  # this very spec had selected the item
+            has_left = decision.item.known and self._had_selected(record)
             return replace(decision, skips_wave=has_left and not has_data(record))  # a shared source can deselect it too
         is_comparable = any(each.form == before.form for each in versions) and not self._may_be_deselected(record)
         kept = before if is_comparable else min(versions)
-        return with_record(decision, replace(record, item_digest="/".join(kept._replace(rendering=self._unrendered))))
+        waiting = kept._replace(rendering=self._unrendered, selection=min(versions).selection)
+        return with_record(decision, replace(record, item_digest=str(waiting)))
 
     def _follows(self, decision: Decision) -> bool:
         if not self._hastened or not self._is_access(decision) or self._hastened.isdisjoint(self._parts(decision)):
@@ -116,24 +140,23 @@ class _Edits:
 
     def _may_be_needed(self, record: Record) -> bool:
         """Whether one of those that shared a target cannot get its replacement now."""
-        return self._may_be_plain(record) or (is_several(record.item) and self._failed.may_overlap(record.item))
+        return is_shared_with_spec(record.item) or (is_several(record.item) and bool(self._failed.possible(record)))
 
-    def _may_be_plain(self, record: Record) -> bool:
-        """Whether a group without `forEach` may have shared a target, and then needs it until its wave."""
-        return is_several(record.item) and not record.group_id and record.key.kind in self._plain_kinds
+    def _had_selected(self, record: Record) -> bool:
+        """Whether the present spec, or one with the same query, had selected the recorded item."""
+        before = ItemDigest.parse(record.item_digest)
+        return before.rendering == self._unrendered or before.selection in self._selections
 
     def _may_be_deselected(self, record: Record) -> bool:
-        """Whether one of several items is missing, and the edit of the spec may be the cause."""
-        is_new_spec = ItemDigest.parse(record.item_digest).rendering != self._unrendered
-        return is_several(record.item) and is_new_spec and not self._index.has_all(record.item)
+        """Whether one of several items may be missing, and the edit of the spec may be the cause."""
+        return is_several(record.item) and not self._had_selected(record) and not self._index.has_all(record)
 
     @cached_property
     def _index(self) -> PartIndex:
         return PartIndex(self._present)
 
     def _parts(self, decision: Decision) -> list[str]:
-        target = decision.source
-        return self._index.of(target.item) if is_several(target.item) else [target.part]
+        return self._index.possible(decision.source)
 
     def _versions(self, decision: Decision) -> list[ItemDigest]:
         """The digests to compare with the record. While the recorded item is unchanged, the others do not matter."""
@@ -141,8 +164,8 @@ class _Edits:
         if decision.item.desired is not None:
             return [own]
         found = [version for part in self._parts(decision) for version in self._present.get(part, ())]
-        recorded = ItemDigest(own.form, own.content)
-        return [recorded] if recorded in found else found
+        unchanged = [each for each in found if (each.form, each.content) == (own.form, own.content)]
+        return unchanged or found
 
 
 def _hastens_its_items(decision: Decision) -> bool:

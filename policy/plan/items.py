@@ -126,6 +126,8 @@ def without_rivals(
         stays_shared = record is not None and is_several(record.item) and len(by_item) > 1
         is_shared = len(winners) > 1 or has_failed_owner or stays_shared
         sharers = [*winners, record.item] if record and has_failed_owner else list(winners)
+        if grants_access(key) and not all(by_item[item][0].item_digest for item in winners):
+            sharers.append("")  # the changes of an item from outside the unit follow the waves, like those of the spec
         common = shared_by(by_item[min(winners)][0], sharers) if winners and is_shared else ""
         for item, renderings in by_item.items():
             if item in winners:

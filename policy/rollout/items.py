@@ -4,9 +4,10 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Set
 from itertools import chain, islice, zip_longest
 
-from apis.parts import PartIndex, is_several, split_part
+from apis.parts import split_part
 from apis.record import Record
 from policy.plan.item_edits import ItemDigests, by_part, is_outdated
+from policy.plan.part_index import PartIndex
 from policy.rollout.parts import Items
 from policy.ssa.payload import digest_of
 
@@ -52,7 +53,7 @@ def with_new(excused: frozenset[str], records: Iterable[Record], present: ItemDi
     recorded: set[str] = set()
     older: set[str] = set()
     for record in records:
-        parts = index.of(record.item) if is_several(record.item) else [record.part]
+        parts = index.listed(record)
         recorded.update(parts)
         if record.baseline if is_running else record.uid:
             older.update(parts)

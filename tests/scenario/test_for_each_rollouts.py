@@ -2,6 +2,7 @@
 
 import pytest
 
+from apis.parts import MAX_LISTED
 from tests.scenario.test_for_each import change, derived, distribute, each, fails_with, has, item
 from tests.support.api import eventually, ref
 from tests.support.stage import RBAC, config_map
@@ -223,6 +224,93 @@ def test_a_renamed_binding_of_several_items_ends_early_with_them(stage, where, e
         eventually(lambda: users(stage, "new", place) == ["carol"])
     else:
         stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "new", place))
+
+
+def sharing(stage, name, **query):
+    """The items with the same value share a binding."""
+    return each(stage, binding("{{ item.data.v }}") | {"metadata": {"name": name + "-{{ item.data.v }}"}}, **query)
+
+
+@pytest.mark.soak
+def test_a_renamed_binding_of_two_groups_ends_early_beside_an_unrelated_binding(stage):
+    a, b = spaces = [stage.namespace(name) for name in "ab"]
+    _, *sharers = (item(stage, name, space, v="bob") for name, space in (("x", a), ("x", b), ("y", b)))
+
+    def groups(name):
+        found = [sharing(stage, name, where=f"item.metadata.name == '{own}'") for own in "xy"]
+        found.append({"targets": [binding("admin") | {"metadata": {"name": "unrelated"}}]})
+        return [one | {"namespaceNames": {"include": spaces}} for one in found]
+
+    stage.manager()
+    stage.ready(parent := stage.global_resource("p", *groups("old"), scope="AllNamespaces"))
+    stage.edit(parent, resources=groups("new"), rollout=SLOWLY)
+    stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "old-bob", a))
+
+    for sharer in sharers:
+        change(stage, sharer, v="carol")
+    stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "old-bob", b))
+    assert users(stage, "unrelated", b) == ["admin"]
+
+
+@pytest.mark.soak
+def test_a_renamed_binding_of_over_100_items_ends_early_with_them(stage):
+    a, b = spaces = [stage.namespace(name) for name in "ab"]
+    item(stage, "x", a)
+    sharers = [item(stage, f"x{at}", b, v="bob") for at in range(MAX_LISTED + 1)]
+    first, second = (each(stage, binding("u{{ item.data.v }}") | {"metadata": {"name": name}}) for name in ("old", "new"))
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, first, *spaces))
+    pause(stage, parent, second, spaces)
+    manager.idle()
+    assert users(stage, "old", b) == ["ubob"]
+
+    manager.stop()
+    for sharer in sharers:
+        change(stage, sharer, v="carol")
+    manager.start()
+    stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "old", b))
+    stage.becomes(ref(f"{RBAC}/v1", "RoleBinding", "new", b), lambda live: live["subjects"][0]["name"] == "ucarol")
+
+
+@pytest.mark.e2e
+def test_items_that_are_deleted_together_with_an_edit_of_the_spec_lose_their_bindings(stage):
+    a, b = spaces = [stage.namespace(name) for name in "ab"]
+    item(stage, "x", a, v="alice")
+    x, y, alone, _ = (item(stage, name, b, v=v) for name, v in (("x", "bob"), ("y", "bob"), ("alone", "dan"), ("kept", "eve")))
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, sharing(stage, "old"), *spaces))
+
+    manager.stop()
+    stage.delete(x)
+    stage.delete(alone)
+    change(stage, y, v="carol")
+    edit(stage, parent, sharing(stage, "new"), spaces, rollout=SLOWLY)
+    manager.start()
+    for name in ("old-bob", "old-dan"):
+        stage.gone(ref(f"{RBAC}/v1", "RoleBinding", name, b))
+    manager.idle()
+    assert (users(stage, "new-carol", b), users(stage, "old-eve", b)) == (["carol"], ["eve"])
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("cause", ["spec", "source"])
+def test_a_binding_waits_for_its_wave_if_the_rollout_deselects_its_item(stage, cause):
+    a, b = spaces = [stage.namespace(name) for name in "ab"]
+    for space in spaces:
+        item(stage, "x", space, v="bob")
+    source = stage.create(config_map("allowed", {"v": "bob"}, stage.home))
+    query = {"index": "allowed", "apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": "allowed"}
+    where = "true" if cause == "spec" else "item.data.v == context.allowed[0].data.v"
+    one = sharing(stage, "old", where=where) | {"context": {"resources": [query]}}
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, one, *spaces, rollout=SLOWLY | {"interval": "0s"}))
+    stage.edit(parent, rollout=SLOWLY)
+    stage.ready(parent)
+
+    edit(stage, parent, sharing(stage, "old", where="false"), spaces) if cause == "spec" else change(stage, source, v="typo")
+    stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "old-bob", a))
+    manager.idle()
+    assert users(stage, "old-bob", b) == ["bob"]
 
 
 @pytest.mark.e2e

@@ -4,17 +4,21 @@ from dataclasses import replace
 
 import pytest
 
-from apis.parts import several
+from apis.intent import Group, NameFilter, Query, ScopeKind
+from apis.parts import MAX_LISTED, several
 from apis.reasons import Reason
+from apis.record import SHARED
 from policy.plan.changes import with_record
 from policy.plan.decision import Decision, Item, Verb
-from policy.plan.item_edits import with_item_edits
+from policy.plan.item_edits import selection_digest, with_item_edits
 from policy.plan.order import Plan
 from policy.rollout.items import tag, with_new, with_outdated
 from tests.support.build import OWNER, record, want
 
 ITEM = "Secret solar-dev/a"
 PART = f"solar-dev|{ITEM}"
+TWO = [ITEM, f"{ITEM}b"]
+MANY = [ITEM, *(f"{ITEM}{at}" for at in range(MAX_LISTED))]
 
 
 def role(recorded, rendered, name="a", item=ITEM, known=True, kind="Role"):
@@ -24,7 +28,7 @@ def role(recorded, rendered, name="a", item=ITEM, known=True, kind="Role"):
 
 
 def planned(present, *decisions):
-    return with_item_edits(Plan(OWNER, decisions), {(PART, "g"): present} if present else {}, 7).decisions
+    return with_item_edits(Plan(OWNER, decisions), {(PART, "g"): present} if present else {}, 7, selections={"s"}).decisions
 
 
 @pytest.mark.parametrize(
@@ -40,6 +44,9 @@ def planned(present, *decisions):
         pytest.param("f/1/@7", None, None, True, id="removed, and the item is deleted"),
         pytest.param("f/1/p", None, None, False, id="deselected by the spec"),
         pytest.param("f/1/@6", None, None, False, id="deselected by a later spec"),
+        pytest.param("f/1/p/s", None, None, True, id="deleted, as the query is unchanged"),
+        pytest.param("f/1/@6/s", None, None, True, id="deleted together with a later spec"),
+        pytest.param("f/1/p/t", None, None, False, id="deselected by another query"),
     ],
 )
 def test_a_role_skips_its_wave_only_because_of_its_item(recorded, rendered, present, skips):
@@ -63,7 +70,7 @@ def test_a_failed_query_does_not_count_as_a_deleted_item():
 
 
 def test_a_waiting_removal_records_the_present_form_of_its_item():
-    assert planned("g/2", role("f/1/p", None))[0].item.record.item_digest == "g/2/@7"
+    assert planned("g/2//s", role("f/1/p/t", None))[0].item.record.item_digest == "g/2/@7/s"
 
 
 def test_the_other_roles_of_the_item_follow_once():
@@ -118,20 +125,63 @@ def test_the_new_items_of_one_unit_leave_room_for_the_others():
     assert len(found) == 1000
 
 
-def test_a_spec_that_deselects_one_of_several_items_skips_no_wave():
-    [decision] = planned("f/3", role("f/1/p", None, item=several([ITEM, f"{ITEM}b"])))
-    assert (decision.skips_wave, decision.item.record.item_digest) == (False, "f/3/@7")
+@pytest.mark.parametrize("sharers", [TWO, MANY])
+def test_a_spec_that_deselects_one_of_several_items_skips_no_wave(sharers):
+    [decision] = planned("f/3//s", role("f/1/p/t", None, item=several(sharers)))
+    assert (decision.skips_wave, decision.item.record.item_digest) == (False, "f/3/@7/s")
+
+
+@pytest.mark.parametrize("sharers", [TWO, MANY])
+def test_an_item_that_is_missing_from_the_same_query_has_left_the_others(sharers):
+    assert planned("f/3//s", role("f/1/p/s", None, item=several(sharers)))[0].skips_wave
 
 
 @pytest.mark.parametrize("present", [None, "f/2"])
-@pytest.mark.parametrize(("group", "skips"), [("", False), ("only", True)])
-def test_a_role_that_a_plain_group_may_have_shared_waits_for_its_wave(present, group, skips):
-    old = role("f/1/@7", None, item=several([ITEM, ""]))
-    old = with_record(old, replace(old.item.record, group_id=group))
+@pytest.mark.parametrize(
+    ("sharers", "skips"), [([ITEM, ""], False), ([ITEM, several([f"{ITEM}b", ""])], False), ([*MANY, ""], False), (TWO, True)]
+)
+def test_a_role_that_a_plain_group_has_shared_waits_for_its_wave(present, sharers, skips):
+    old = role("f/1/@7", None, item=several(sharers))
     assert planned(present, old, role(None, "-", "new", item=""))[0].skips_wave is skips
 
 
 @pytest.mark.parametrize(("failed", "skips"), [(ITEM, False), (f"{ITEM}c", True)])
 def test_a_shared_role_waits_while_one_of_its_items_fails(failed, skips):
     plan = Plan(OWNER, (role("f/1/@7", None, item=several([ITEM, f"{ITEM}b"])),))
-    assert with_item_edits(plan, {(PART, "g"): "f/2"}, 7, [failed]).decisions[0].skips_wave is skips
+    assert with_item_edits(plan, {(PART, "g"): "f/2"}, 7, [f"solar-dev|{failed}"]).decisions[0].skips_wave is skips
+
+
+@pytest.mark.parametrize(
+    ("unit", "content", "failed", "skips"),
+    [
+        pytest.param("solar-dev", "1", [], False, id="unchanged"),
+        pytest.param("solar-dev", "2", [], True, id="edited"),
+        pytest.param("solar-dev", "2", [f"{PART}1"], False, id="a possible sharer fails"),
+        pytest.param("solar-dev", "2", [f"wind|{ITEM}z"], True, id="an item of another unit fails"),
+        pytest.param(SHARED, "1", [], False, id="central and unchanged"),
+        pytest.param(SHARED, "2", [], True, id="central and edited"),
+    ],
+)
+def test_a_renamed_role_of_too_many_items_to_list_follows_those_of_its_unit(unit, content, failed, skips):
+    old = role("f/1/@7", None, "old", several(MANY))
+    plan = Plan(OWNER, (with_record(old, replace(old.item.record, unit=unit)), role(None, "f/2/p", "new", several(MANY))))
+    decisions = with_item_edits(plan, {(PART, "g"): f"f/{content}"}, 7, failed).decisions
+    assert [each.skips_wave for each in decisions] == [skips, skips]
+
+
+@pytest.mark.parametrize(
+    ("edit", "is_same"),
+    [
+        ({"template": "other", "name": "other"}, True),
+        ({"for_each": Query("", "v1", "Secret", where="false")}, False),
+        ({"namespace_names": NameFilter(("a",))}, False),
+    ],
+)
+def test_only_the_fields_that_select_items_change_the_selection(edit, is_same):
+    group = Group("g", for_each=Query("", "v1", "Secret"))
+    assert (selection_digest(group, ScopeKind.TENANT) == selection_digest(replace(group, **edit), ScopeKind.TENANT)) is is_same
+
+
+@pytest.mark.parametrize("fields", [{"where": "size(context.allowed) > 0"}, {"name": "{{ parent.metadata.labels.a }}"}])
+def test_a_query_that_reads_shared_inputs_has_no_selection(fields):
+    assert selection_digest(Group("g", for_each=Query("", "v1", "Secret", **fields)), ScopeKind.TENANT) == ""

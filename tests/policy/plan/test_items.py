@@ -9,7 +9,7 @@ import pytest
 
 from apis.intent import Group, Intent, Query, Scope, ScopeKind
 from apis.meta import Key
-from apis.parts import MAX_LISTED, is_several, item_key, part, several, split_part
+from apis.parts import MAX_LISTED, is_several, is_shared_with_spec, item_key, part, several, split_part
 from apis.problems import Problem
 from apis.record import Change
 from policy.inventory import decode, encode, records_of, status_items
@@ -219,3 +219,11 @@ def test_a_failed_item_stays_among_those_of_a_shared_target():
     old = rendering(B, "old")
     (winner,), _ = without_rivals([old], {old.key: record(old, item=several([A, B]))}, failing(A))
     assert winner.item == several([A, B])
+
+
+@pytest.mark.parametrize(("digest", "with_spec"), [("f/2", False), ("", True)])
+def test_an_item_from_outside_the_unit_shares_a_role_like_the_spec(digest, with_spec):
+    role = want(kind="Role", api="rbac.authorization.k8s.io/v1")
+    renderings = [replace(role, item=A, item_digest="f/1"), replace(role, item=B, item_digest=digest)]
+    accepted, _ = without_rivals(renderings, {}, FailedItems())
+    assert [is_shared_with_spec(each.item) for each in accepted] == [with_spec] * 2

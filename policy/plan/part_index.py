@@ -1,0 +1,36 @@
+"""Finds the parts that a target belongs to."""
+
+from collections.abc import Iterable
+
+from apis.parts import is_several, listed_digests, split_part
+from apis.record import SHARED, Record
+from policy.ssa.payload import Desired
+
+
+class PartIndex:
+    """Parts, by their items and by their units."""
+
+    def __init__(self, parts: Iterable[str]) -> None:
+        self._by_digest: dict[str, list[str]] = {}
+        self._by_unit: dict[str, list[str]] = {SHARED: []}
+        for name in parts:
+            unit, item = split_part(name)
+            self._by_unit.setdefault(unit, []).append(name)
+            self._by_unit[SHARED].append(name)
+            for digest in listed_digests(item):
+                self._by_digest.setdefault(digest, []).append(name)
+
+    def listed(self, target: Desired | Record) -> list[str]:
+        """The parts that a target names."""
+        if not is_several(target.item):
+            return [target.part]
+        return [name for digest in listed_digests(target.item) for name in self._by_digest.get(digest, ())]
+
+    def possible(self, target: Desired | Record) -> list[str]:
+        """If a target has too many items to name them, each part of its unit may be one of them."""
+        return self.listed(target) if listed_digests(target.item) else self._by_unit.get(target.unit, [])
+
+    def has_all(self, target: Record) -> bool:
+        """Whether each item of a target is known to have a part."""
+        digests = listed_digests(target.item)
+        return bool(digests) and all(digest in self._by_digest for digest in digests)
