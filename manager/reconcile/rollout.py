@@ -29,6 +29,7 @@ from policy.rollout.advance import Evidence, advance, next_check, passes, with_j
 from policy.rollout.baseline import with_baseline, with_rosters, without_baseline
 from policy.rollout.blocked import AccessWaves
 from policy.rollout.history import with_cause, with_result
+from policy.rollout.items import excuses, has_excuse
 from policy.rollout.messages import events, wave_event
 from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from policy.rollout.revision import begin, is_deferred, is_starving
@@ -82,11 +83,12 @@ class Waves:
 
         continued = None
         if stored.phase is Phase.COMPLETE:
-            stored = _excusing(stored, stored.items.excused or self._failing_objects())
+            stored = _excusing(stored, stored.items.excused or excuses(self._failing_objects()))
         elif previous and previous.is_of(intent):
             continued = previous
         elif previous:  # an edited item that works must test the next edit of the spec
-            stored = _excusing(stored, stored.items.excused & self._failing_objects())
+            still_failing = [(unit, name) for unit, name in self._failing_objects() if has_excuse(stored.items.excused, name)]
+            stored = _excusing(stored, excuses(still_failing))
         self._fresh = self._fresh or not stored.digests.revision
         survey = await self._survey(intent, intent.rollout, self.reads, stored, continued)
         superseded = False
@@ -259,7 +261,7 @@ class Waves:
         after = with_result(survey.with_halt(after, state.records, problems), ctx.clock.now())
         after = replace(after, items=survey.items)
         if after.phase is Phase.COMPLETE:
-            after = _excusing(after, self._failing_objects())
+            after = _excusing(after, excuses(self._failing_objects()))
         await self._update_baselines(before, after)
         rollout.progress = after
         await save()
@@ -279,7 +281,7 @@ class Waves:
         result.merge(self._polls(after, evidence, ctx.clock.now()))
         return result
 
-    def _failing_objects(self) -> frozenset[str]:
+    def _failing_objects(self) -> list[tuple[str, str | Key]]:
         return failing_objects(self._state.last_plan.all_problems(), self._state.records)
 
     def _problems(self, rollout: RolloutState) -> list[UnitProblem]:

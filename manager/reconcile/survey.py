@@ -16,7 +16,7 @@ from manager.render.documents import visible
 from policy.plan.groups import content_digest
 from policy.record_index import RecordIndex
 from policy.rollout.findings import Findings, Planned
-from policy.rollout.items import ItemSources, excuses, tag, with_edited, with_new, with_outdated
+from policy.rollout.items import ItemSources, has_excuse, with_edited, with_new, with_outdated
 from policy.rollout.parts import Items
 from policy.rollout.targets import is_refused
 from policy.ssa.payload import digest_of
@@ -151,14 +151,14 @@ class Survey(Findings):
         return any(self._records[key].uid for key in self._records.of((part,)))
 
     def _excuses(self, *names: str | Key) -> bool:
-        return bool(self._excused) and not self._excused.isdisjoint(map(tag, names))
+        return bool(self._excused) and any(has_excuse(self._excused, name) for name in names)
 
 
-def failing_objects(problems: Iterable[UnitProblem], records: RecordIndex) -> frozenset[str]:
-    """The parts and the copies that fail because of a single object. They must not stop a rollout for the other teams."""
+def failing_objects(problems: Iterable[UnitProblem], records: RecordIndex) -> list[tuple[str, str | Key]]:
+    """The parts and the copies that fail because of a single object, with their units. They must not stop a rollout."""
     refused = [(record.unit, record.part) for record in records.failed.values() if _is_unapplied(record)]
     unrendered = (problem for problem in problems if problem.only or problem.item)
-    return excuses([*refused, *((problem.unit, _subject(problem)) for problem in unrendered)])
+    return [*refused, *((problem.unit, _subject(problem)) for problem in unrendered)]
 
 
 def _is_unapplied(record: Record) -> bool:

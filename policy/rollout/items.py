@@ -1,10 +1,11 @@
 """Keeps the items of `forEach`, which any team can write, from starting or halting the rollout of all teams."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Set
+from collections.abc import Collection, Iterable
 from itertools import chain, islice, zip_longest
 
-from apis.parts import split_part
+from apis.meta import Key
+from apis.parts import is_part, split_part
 from apis.record import Record
 from policy.plan.item_edits import ItemDigests, by_part, is_outdated
 from policy.plan.part_index import PartIndex
@@ -20,18 +21,42 @@ def tag(name: object) -> str:
     return digest_of(str(name))[:10]
 
 
-def excuses(failures: Iterable[tuple[str, object]], limit: int = MAX_DIGESTS) -> frozenset[str]:
-    """`Items.excused` for these units and their failing objects. The units take turns, so that none fills the list."""
+def excuses(failures: Collection[tuple[str, str | Key]]) -> frozenset[str]:
+    """`Items.excused` for these units, and their failing parts and copies."""
+    parts = [name for _, name in failures if isinstance(name, str)]
+    room = max(MAX_DIGESTS // 2, MAX_DIGESTS - len(parts))
+    copies = _in_turns(((unit, str(name)) for unit, name in failures if isinstance(name, Key)), room)
+    return _extended(frozenset(map(tag, copies)), parts)
+
+
+def has_excuse(excused: frozenset[str], name: str | Key) -> bool:
+    """Whether a part or a copy is excused. A unit's targets without an item are not."""
+    if isinstance(name, Key):
+        return tag(name) in excused
+    return is_part(name) and (_part_tag(name) in excused or _unit_tag(name) in excused)
+
+
+def _unit_tag(part: str) -> str:
+    """It stands for all parts of the same unit."""
+    return f"{tag(split_part(part)[0])[:8]}/"
+
+
+def _part_tag(part: str) -> str:
+    return _unit_tag(part) + tag(part)[:8]
+
+
+def _in_turns(names: Iterable[tuple[str, str]], limit: int) -> Iterable[str]:
+    """Up to `limit` names. Their units take turns, so that none displaces the others."""
     by_unit: dict[str, set[str]] = defaultdict(set)
-    for unit, name in failures:
-        by_unit[unit].add(str(name))
+    for unit, name in names:
+        by_unit[unit].add(name)
     in_turns = chain.from_iterable(zip_longest(*(sorted(by_unit[unit]) for unit in sorted(by_unit))))
-    return frozenset(map(tag, islice(filter(None, in_turns), limit)))
+    return islice(filter(None, in_turns), limit)
 
 
 def with_edited(excused: frozenset[str], before: ItemDigests, after: ItemDigests) -> frozenset[str]:
     """Add the parts whose items are new or edited."""
-    return _extended(excused, {tag(part) for (part, group), digest in after.items() if before.get((part, group)) != digest})
+    return _extended(excused, {part for (part, group), digest in after.items() if before.get((part, group)) != digest})
 
 
 def with_outdated(excused: frozenset[str], records: Iterable[Record], present: ItemDigests) -> frozenset[str]:
@@ -41,7 +66,7 @@ def with_outdated(excused: frozenset[str], records: Iterable[Record], present: I
     for record in records:
         if record.item_digest:
             outdated[record.part] = outdated.get(record.part, True) and is_outdated(record, versions.get(record.part, ()))
-    return _extended(excused, {tag(part) for part in outdated if outdated[part]})
+    return _extended(excused, {part for part in outdated if outdated[part]})
 
 
 def with_new(excused: frozenset[str], records: Iterable[Record], present: ItemDigests, *, is_running: bool) -> frozenset[str]:
@@ -60,11 +85,24 @@ def with_new(excused: frozenset[str], records: Iterable[Record], present: ItemDi
 
     tested = {group for part, group in present if part in older}
     new = ((split_part(part)[0], part) for part, group in present if group in tested and part not in recorded)
-    return _extended(excused, excuses(new, MAX_DIGESTS // 2))
+    return _extended(excused, _in_turns(new, MAX_DIGESTS // 2))
 
 
-def _extended(excused: frozenset[str], edited: Set[str]) -> frozenset[str]:
-    return excused.union(sorted(edited - excused)[: max(0, MAX_DIGESTS - len(excused))])
+def _extended(excused: frozenset[str], parts: Iterable[str]) -> frozenset[str]:
+    """If the list overflows, the units with the most entries each get one entry for all their parts."""
+    added = {_part_tag(part) for part in parts if not has_excuse(excused, part)}
+    if len(excused) + len(added) <= MAX_DIGESTS:
+        return excused | added
+
+    by_unit: dict[str, list[str]] = defaultdict(list)
+    for entry in (*sorted(excused), *sorted(added)):
+        by_unit[entry.partition("/")[0]].append(entry)
+    excess = len(excused) + len(added) - MAX_DIGESTS
+    for unit, entries in sorted(by_unit.items(), key=lambda pair: -len(pair[1])):
+        if excess > 0 and len(entries) > 1:
+            by_unit[unit] = [f"{unit}/"]
+            excess -= len(entries) - 1
+    return frozenset(islice(chain.from_iterable(by_unit.values()), MAX_DIGESTS))
 
 
 class ItemSources:

@@ -12,7 +12,7 @@ from policy.plan.changes import with_record
 from policy.plan.decision import Decision, Item, Verb
 from policy.plan.item_edits import selection_digest, with_item_edits
 from policy.plan.order import Plan
-from policy.rollout.items import tag, with_new, with_outdated
+from policy.rollout.items import excuses, has_excuse, with_new, with_outdated
 from tests.support.build import OWNER, record, want
 
 ITEM = "Secret solar-dev/a"
@@ -79,10 +79,10 @@ def test_the_other_roles_of_the_item_follow_once():
     assert [each.key.name for each in decisions if each.skips_wave] == ["a", "behind", "new"]
 
 
-@pytest.mark.parametrize(("digests", "excused"), [(["f/1"], {tag(PART)}), (["f/2", "f/1"], set()), ([""], set())])
+@pytest.mark.parametrize(("digests", "excused"), [(["f/1"], True), (["f/2", "f/1"], False), ([""], False)])
 def test_an_edited_item_is_excused_until_it_has_been_planned(digests, excused):
     records = [record(item=ITEM, item_digest=digest) for digest in digests]
-    assert with_outdated(frozenset(), records, {(PART, "g"): "f/2"}) == excused
+    assert has_excuse(with_outdated(frozenset(), records, {(PART, "g"): "f/2"}), PART) is excused
 
 
 @pytest.mark.parametrize(
@@ -109,19 +109,19 @@ def test_a_new_item_is_excused_if_older_items_test_its_group(group, baseline, is
     older = record(item=ITEM, baseline=baseline)
     digests = {(PART, "g"): "f/1", (f"{PART}b", group): "f/2"}
     found = with_new(frozenset(), [older], digests, is_running=is_running)
-    assert found == ({tag(f"{PART}b")} if excused else set())
+    assert found == excuses([("solar-dev", f"{PART}b")] if excused else [])
 
 
 def test_items_with_only_a_shared_target_are_not_new():
     records = [record(item=several([ITEM, f"{ITEM}b"]))]
     digests = {(PART + suffix, "g"): "f/1" for suffix in ("", "b", "c")}
-    assert with_new(frozenset(), records, digests, is_running=False) == {tag(f"{PART}c")}
+    assert with_new(frozenset(), records, digests, is_running=False) == excuses([("solar-dev", f"{PART}c")])
 
 
 def test_the_new_items_of_one_unit_leave_room_for_the_others():
     digests = dict.fromkeys([(PART, "g"), (f"wind|{ITEM}", "g"), *((f"{PART}{at}", "g") for at in range(3000))], "f/1")
     found = with_new(frozenset(), [record(item=ITEM)], digests, is_running=False)
-    assert tag(f"wind|{ITEM}") in found
+    assert has_excuse(found, f"wind|{ITEM}")
     assert len(found) == 1000
 
 

@@ -2,7 +2,8 @@
 
 import pytest
 
-from policy.rollout.items import MAX_DIGESTS, ItemSources, excuses, tag
+from apis.meta import Key
+from policy.rollout.items import MAX_DIGESTS, ItemSources, excuses, has_excuse, with_edited
 from policy.rollout.parts import Items
 
 
@@ -41,7 +42,33 @@ def test_many_new_sources_do_not_displace_a_known_one():
     assert surveyed(after, {"a": "2"}).revision("reader")
 
 
-def test_the_failures_of_one_unit_do_not_displace_those_of_another():
-    excused = excuses([*(("a", at) for at in range(MAX_DIGESTS)), ("b", "odd")])
+def test_the_failing_copies_of_one_unit_do_not_displace_those_of_another():
+    odd = Key("", "Secret", "b", "odd")
+    excused = excuses([*(("a", Key("", "Secret", "a", str(at))) for at in range(MAX_DIGESTS)), ("b", odd)])
     assert len(excused) == MAX_DIGESTS
-    assert tag("odd") in excused
+    assert has_excuse(excused, odd)
+
+
+def edited(excused, *parts):
+    return with_edited(frozenset(excused), {}, {(part, "g"): "f/1" for part in parts})
+
+
+def test_a_unit_that_fills_the_list_has_all_its_items_excused():
+    full = edited((), *(f"a|{at}" for at in range(MAX_DIGESTS)))
+    assert not has_excuse(full, "a|other")
+
+    excused = edited(edited(full, "b|1", "b|2"), "a|later")
+    assert len(excused) == 3
+    names = ("a", "a|0", "a|other", "b|1", "b|other")
+    assert [name for name in names if has_excuse(excused, name)] == ["a|0", "a|other", "b|1"]
+
+
+def test_all_failing_items_of_a_unit_are_excused():
+    failures = [("a", f"a|{at}") for at in range(MAX_DIGESTS + 1)]
+    excused = excuses(failures)
+    assert all(has_excuse(excused, part) for _, part in failures)
+
+
+def test_the_earlier_units_stay_if_there_are_more_units_than_entries():
+    full = edited((), *(f"{at}|x" for at in range(MAX_DIGESTS)))
+    assert edited(full, "late|x") == full
