@@ -94,7 +94,7 @@ class Jobs:
         objects = inputs.visible(found.items, status=query.status)
         verdicts = await self._where(query, found, variables | {"context": context.lists}, place)
         self._report_where(subject, query, verdicts, place)
-        selection = selection_digest(subject.group, inputs.intent.scope.kind)
+        selection = selection_digest(subject.group, inputs.intent.scope)
 
         async def job(manifest: Manifest, ancestors: frozenset[str], verdict: bool | Problem) -> Prepared:
             key = Ref.of(manifest).key

@@ -6,9 +6,9 @@ from dataclasses import replace
 from functools import cached_property
 from typing import NamedTuple
 
-from apis.intent import Group, Intent, Query, ScopeKind
+from apis.intent import Group, Intent, Query, Scope
 from apis.meta import Key, Manifest
-from apis.parts import is_several, is_shared_with_spec
+from apis.parts import is_several, is_shared_with_spec, listed_digests
 from apis.record import SHARED, Record
 from policy.kube.contents import grants_access, has_data
 from policy.plan.changes import with_record
@@ -40,21 +40,26 @@ class ItemDigest(NamedTuple):
         """A missing part is empty."""
         return cls(*text.split("/", 3))
 
+    @property
+    def version(self) -> tuple[str, str]:
+        """The parts that describe the item itself."""
+        return self.form, self.content
+
     def is_edit_of(self, earlier: "ItemDigest") -> bool:
         """Whether the item is known to have changed."""
         return self.form == earlier.form and self.content != earlier.content
 
 
-def selection_digest(group: Group, scope: ScopeKind) -> str:
+def selection_digest(group: Group, scope: Scope) -> str:
     """A digest of the fields that select a group's items. It is empty if they may read something else that rolls out."""
     if group.for_each is None or _SHARED_INPUT.search(repr(group.for_each)):
         return ""
-    return digest_of([scope, group.for_each, group.namespace_selector, group.namespace_names])[:8]
+    return digest_of([scope, group.engine, group.for_each, group.namespace_selector, group.namespace_names])[:8]
 
 
 def selection_digests(intent: Intent) -> set[str]:
     """Those of all groups."""
-    return {selection_digest(group, intent.scope.kind) for group in intent.groups} - {""}
+    return {selection_digest(group, intent.scope) for group in intent.groups} - {""}
 
 
 def item_digest(query: Query, manifest: Manifest, selection: str = "") -> str:
@@ -103,6 +108,7 @@ class _Edits:
         self._selections = selections
         self._failed = failed
         self._present = by_part(digests)
+        self._found: dict[tuple[str, str], dict[tuple[str, str], ItemDigest]] = {}
         self._unrendered = f"@{generation}"
         edited = [each for each in plan.decisions if self._is_access(each) and _may_withdraw(each, self._versions(each), plan)]
         self._edited = {each.key for each in edited}
@@ -160,12 +166,24 @@ class _Edits:
 
     def _versions(self, decision: Decision) -> list[ItemDigest]:
         """The digests to compare with the record. While the recorded item is unchanged, the others do not matter."""
-        own = ItemDigest.parse(decision.source.item_digest)
-        if decision.item.desired is not None:
+        target = decision.source
+        own = ItemDigest.parse(target.item_digest)
+        if not isinstance(target, Record):
             return [own]
-        found = [version for part in self._parts(decision) for version in self._present.get(part, ())]
-        unchanged = [each for each in found if (each.form, each.content) == (own.form, own.content)]
-        return unchanged or found
+        found = self._by_version(target)
+        if own.version in found:
+            return [found[own.version]]
+        if not listed_digests(target.item) and self._had_selected(target):  # an item of another kind is unlikely to share it
+            return [each for each in found.values() if each.form == own.form]
+        return list(found.values())
+
+    def _by_version(self, record: Record) -> dict[tuple[str, str], ItemDigest]:
+        """The digests of a target's items. They are cached, because many targets may stand for all items of a unit."""
+        key = record.unit, record.item
+        if key not in self._found:
+            parts = self._index.possible(record)
+            self._found[key] = {each.version: each for part in parts for each in self._present.get(part, ())}
+        return self._found[key]
 
 
 def _hastens_its_items(decision: Decision) -> bool:

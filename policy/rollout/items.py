@@ -7,7 +7,7 @@ from itertools import chain, islice, zip_longest
 from apis.meta import Key
 from apis.parts import is_part, split_part
 from apis.record import Record
-from policy.plan.item_edits import ItemDigests, by_part, is_outdated
+from policy.plan.item_edits import ItemDigest, ItemDigests, by_part, is_outdated
 from policy.plan.part_index import PartIndex
 from policy.rollout.parts import Items
 from policy.ssa.payload import digest_of
@@ -56,7 +56,9 @@ def _in_turns(names: Iterable[tuple[str, str]], limit: int) -> Iterable[str]:
 
 def with_edited(excused: frozenset[str], before: ItemDigests, after: ItemDigests) -> frozenset[str]:
     """Add the parts whose items are new or edited."""
-    return _extended(excused, {part for (part, group), digest in after.items() if before.get((part, group)) != digest})
+    changed = (key for key, digest in after.items() if before.get(key) != digest)
+    edited = (key for key in changed if ItemDigest.parse(before.get(key, "")).version != ItemDigest.parse(after[key]).version)
+    return _extended(excused, {part for part, _ in edited})
 
 
 def with_outdated(excused: frozenset[str], records: Iterable[Record], present: ItemDigests) -> frozenset[str]:

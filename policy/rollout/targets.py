@@ -108,13 +108,11 @@ class Waiting:
         item = decision.item
         if not self._unit_waits(decision.source.unit) and not self._waits_for_halt(decision):
             return False
-        if decision.skips_wave:
-            return False
         if item.desired is not None:
-            return self._apply_waits(item.desired, item.record) and is_change(decision)
+            return not decision.skips_wave and self._apply_waits(item.desired, item.record) and is_change(decision)
         if item.record is None or decision.verb not in PRUNES:
             return False
-        return self._removal_waits(item.record)
+        return self._removal_waits(item.record, skips_wave=decision.skips_wave)
 
     def _unit_waits(self, unit: str) -> bool:
         pending = self.progress.pending
@@ -145,13 +143,13 @@ class Waiting:
     def _is_immediate(self, record: Record) -> bool:
         return record.policy.rollout is Pace.IMMEDIATE or self.current_groups.is_immediate(record)
 
-    def _removal_waits(self, record: Record) -> bool:
+    def _removal_waits(self, record: Record, *, skips_wave: bool) -> bool:
         tenant_has_left = bool(record.tenant) and record.tenant not in self.tenants
         if tenant_has_left:
             return False
         if is_replaced(record) and not grants_access(record.key) and self._is_immediate(record):
             return True  # the targets that wait for their wave may still use the old name
-        if self.current_groups.is_immediate(record):
+        if skips_wave or self.current_groups.is_immediate(record):
             return False
         if is_withdrawn_in_waves(record):
             return True

@@ -429,3 +429,26 @@ def test_a_secret_that_an_item_withdraws_does_not_wait_for_its_replacement(stage
     stage.becomes(ref("v1", "Secret", "old", spaces[0]), lambda live: live["data"] == {"k": "Mg=="})
     change(stage, edited, v="new")
     stage.gone(ref("v1", "Secret", "old", spaces[1]))
+
+
+@pytest.mark.soak
+def test_the_immediate_target_of_a_replaced_item_stays_for_the_targets_that_wait(stage):
+    a, b = spaces = [stage.namespace(name) for name in "ab"]
+    old = [item(stage, "v1", space) for space in spaces]
+
+    def groups(name):
+        found = [each(stage) | {"policy": {"rollout": "Immediate"}}, {"targets": [config_map("user", {"v": name})]}]
+        return [one | {"namespaceNames": {"include": spaces}} for one in found]
+
+    manager = stage.manager()
+    stage.ready(parent := stage.global_resource("p", *groups("v1-d"), scope="AllNamespaces", rollout={"batchSize": 1}))
+    manager.stop()
+    for space, source in zip(spaces, old, strict=True):
+        stage.delete(source)
+        item(stage, "v2", space)
+    stage.edit(parent, resources=groups("v2-d"), rollout=SLOWLY)
+    manager.start()
+    stage.gone(config_map("v1-d", None, a))
+    has(stage, "v2-d", b, "1")
+    manager.idle()
+    assert stage.read(config_map("v1-d", None, b))["data"] == {"v": "1"}

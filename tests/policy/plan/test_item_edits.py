@@ -4,10 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Group, NameFilter, Query, ScopeKind
+from apis.intent import Engine, Group, NameFilter, Query, Scope, ScopeKind
 from apis.parts import MAX_LISTED, several
 from apis.reasons import Reason
 from apis.record import SHARED
+from apis.selector import Requirement, Selector
 from policy.plan.changes import with_record
 from policy.plan.decision import Decision, Item, Verb
 from policy.plan.item_edits import selection_digest, with_item_edits
@@ -17,6 +18,7 @@ from tests.support.build import OWNER, record, want
 
 ITEM = "Secret solar-dev/a"
 PART = f"solar-dev|{ITEM}"
+SCOPE = Scope(ScopeKind.TENANT)
 TWO = [ITEM, f"{ITEM}b"]
 MANY = [ITEM, *(f"{ITEM}{at}" for at in range(MAX_LISTED))]
 
@@ -174,14 +176,25 @@ def test_a_renamed_role_of_too_many_items_to_list_follows_those_of_its_unit(unit
     [
         ({"template": "other", "name": "other"}, True),
         ({"for_each": Query("", "v1", "Secret", where="false")}, False),
+        ({"engine": Engine.NONE}, False),
         ({"namespace_names": NameFilter(("a",))}, False),
     ],
 )
 def test_only_the_fields_that_select_items_change_the_selection(edit, is_same):
     group = Group("g", for_each=Query("", "v1", "Secret"))
-    assert (selection_digest(group, ScopeKind.TENANT) == selection_digest(replace(group, **edit), ScopeKind.TENANT)) is is_same
+    assert (selection_digest(group, SCOPE) == selection_digest(replace(group, **edit), SCOPE)) is is_same
 
 
 @pytest.mark.parametrize("fields", [{"where": "size(context.allowed) > 0"}, {"name": "{{ parent.metadata.labels.a }}"}])
 def test_a_query_that_reads_shared_inputs_has_no_selection(fields):
-    assert selection_digest(Group("g", for_each=Query("", "v1", "Secret", **fields)), ScopeKind.TENANT) == ""
+    assert selection_digest(Group("g", for_each=Query("", "v1", "Secret", **fields)), SCOPE) == ""
+
+
+def test_an_item_of_another_kind_does_not_keep_the_role_of_too_many_items_to_list():
+    assert planned("g/3//t", role("f/1/@7/s", None, item=several(MANY)))[0].skips_wave
+
+
+def test_a_narrower_scope_changes_the_selection():
+    group = Group("g", for_each=Query("", "v1", "Secret"))
+    narrower = replace(SCOPE, tenants=Selector((Requirement("tier", "Exists"),)))
+    assert selection_digest(group, SCOPE) != selection_digest(group, narrower)

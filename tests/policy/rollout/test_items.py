@@ -72,3 +72,7 @@ def test_all_failing_items_of_a_unit_are_excused():
 def test_the_earlier_units_stay_if_there_are_more_units_than_entries():
     full = edited((), *(f"{at}|x" for at in range(MAX_DIGESTS)))
     assert edited(full, "late|x") == full
+
+
+def test_another_selection_is_no_edit_of_an_item():
+    assert with_edited(frozenset(), {("a|x", "g"): "f/1//s"}, {("a|x", "g"): "f/1//t"}) == set()
