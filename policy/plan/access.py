@@ -28,8 +28,8 @@ _WAITS = {
     Reason.NAMESPACE_CORDONED: "Capsule has cordoned the namespace: uncordon its Tenant",
     Reason.PRUNE_BLOCKED: "the delete budget blocks the removal: confirm it with the digest in the condition PruneBlocked",
     Reason.ROLLOUT_PENDING: (
-        "the change waits for its wave: set policy.rollout: Immediate in its group, "
-        "or restore a removed group with that policy and remove it again"
+        "the change waits for its wave: set policy.rollout: Immediate in its group; "
+        "if the access remains, restore the previous group with that policy, and then repeat the edit"
     ),
 }
 """The causes for which withdrawn access waits without a limit, with their remedies."""
