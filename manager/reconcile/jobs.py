@@ -100,7 +100,9 @@ class Jobs:
             key = Ref.of(manifest).key
             own = subject._replace(item=str(key))
             if subject.owns_items_in(key.namespace):
-                inputs.item_digests[part(own.unit.key, own.item), own.ref.path] = item_digest(query, manifest, selection)
+                is_target = key in (inputs.records or ())  # the rollout itself can then delete or relabel it
+                digest = item_digest(query, manifest, "" if is_target else selection)
+                inputs.item_digests[part(own.unit.key, own.item), own.ref.path] = digest
             if isinstance(verdict, Problem):
                 return _failure(own, verdict)
             lineage = context.lineage.joined(Lineage(frozenset({found.query}), queries_among(ancestors)))

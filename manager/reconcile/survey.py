@@ -6,7 +6,7 @@ from collections.abc import Container, Iterable
 from apis.intent import Intent, Rollout
 from apis.kind import Parent
 from apis.meta import GROUP, Key
-from apis.parts import is_several, is_single
+from apis.parts import is_part, is_several, is_single
 from apis.problems import Problem
 from apis.record import Record
 from manager.reconcile.plan_context import UnitProblem
@@ -14,11 +14,21 @@ from manager.reconcile.planner import Proposal
 from manager.reconcile.sources import Reads, Source, SourceReader
 from manager.render.documents import visible
 from policy.plan.groups import content_digest
+from policy.plan.item_edits import selection_digests
 from policy.record_index import RecordIndex
 from policy.rollout.findings import Findings, Planned
-from policy.rollout.items import ItemSources, has_excuse, with_edited, with_new, with_outdated
+from policy.rollout.items import (
+    ItemSources,
+    has_excuse,
+    subject_of,
+    with_deleted,
+    with_edited,
+    with_new,
+    with_outdated,
+    with_shared,
+)
 from policy.rollout.parts import Items
-from policy.rollout.targets import is_refused
+from policy.rollout.targets import is_refused, is_withdrawn_by_item, lacks_manifest
 from policy.ssa.payload import digest_of
 from policy.tenancy import served_labels
 
@@ -73,9 +83,11 @@ class Survey(Findings):
         self._item_digests |= proposal.item_digests
         if self._earlier_items is not None:
             self._excused = with_edited(self._excused, self._earlier_items, proposal.item_digests)
-        elif proposal.item_digests:
+        elif self._item_groups:
             records = (each.item.record for each in proposal.plan.decisions if each.item.record)
             self._excused = with_outdated(self._excused, records, proposal.item_digests)
+            self._excused = with_deleted(self._excused, proposal.plan, proposal.item_digests, selection_digests(self._intent))
+        self._excused = with_shared(self._excused, proposal.plan, proposal.item_digests)
         self.note(self.planned(proposal))
         self._account = proposal.plan.owner.account
         self._is_complete &= not proposal.problems
@@ -109,6 +121,7 @@ class Survey(Findings):
     def excuse_edited(self, proposal: Proposal) -> None:
         """If an item that is new or edited since the survey fails, that says nothing about the rollout."""
         self._excused = with_edited(self._excused, self._item_digests, proposal.item_digests)
+        self._excused = with_shared(self._excused, proposal.plan, proposal.item_digests)
 
     def finish(self) -> None:
         """Free the memory when the rollout is complete."""
@@ -140,12 +153,12 @@ class Survey(Findings):
 
     def is_excused(self, record: Record, leaving: Container[Key]) -> bool:
         """Whether a target is kept or refused because of its item. An applied target that is unhealthy always counts."""
-        if is_several(record.item):
-            return record.ok and record.key in leaving
-        if record.item and is_refused(record) and not self._has_target(record.part):
+        is_leaving = record.key in leaving
+        if is_leaving and (is_withdrawn_by_item(record) or (record.ok and is_several(record.item))):
             return True
-        is_untouched = record.key in leaving or not record.uid or is_refused(record)
-        return is_untouched and self._excuses(record.part, record.key)
+        if is_single(record.item) and is_refused(record) and not self._has_target(record.part):
+            return True
+        return (is_leaving or lacks_manifest(record)) and self._excuses(subject_of(record), record.key)
 
     def _has_target(self, part: str) -> bool:
         return any(self._records[key].uid for key in self._records.of((part,)))
@@ -156,13 +169,10 @@ class Survey(Findings):
 
 def failing_objects(problems: Iterable[UnitProblem], records: RecordIndex) -> list[tuple[str, str | Key]]:
     """The parts and the copies that fail because of a single object, with their units. They must not stop a rollout."""
-    refused = [(record.unit, record.part) for record in records.failed.values() if _is_unapplied(record)]
+    unapplied = ((record.unit, subject_of(record)) for record in records.failed.values() if lacks_manifest(record))
+    refused = [(unit, name) for unit, name in unapplied if is_part(name)]
     unrendered = (problem for problem in problems if problem.only or problem.item)
     return [*refused, *((problem.unit, _subject(problem)) for problem in unrendered)]
-
-
-def _is_unapplied(record: Record) -> bool:
-    return is_single(record.item) and (not record.uid or is_refused(record))
 
 
 def _subject(problem: UnitProblem) -> str | Key:

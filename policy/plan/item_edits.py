@@ -30,7 +30,7 @@ class ItemDigest(NamedTuple):
     form: str = ""  # how the query shows the item; only the contents of one form can be compared
     content: str = ""
     rendering: str = ""  # the last planned manifest of a role or a binding, or `@` and a generation that drops the target
-    selection: str = ""  # `selection_digest` of the group that has selected the item
+    selection: str = ""  # `selection_digest` of the group that has selected the item, unless the parent writes the item
 
     def __str__(self) -> str:
         return "/".join(self)
@@ -127,9 +127,10 @@ class _Edits:
         if not versions:
             has_left = decision.item.known and self._had_selected(record)
             return replace(decision, skips_wave=has_left and not has_data(record))  # a shared source can deselect it too
-        is_comparable = any(each.form == before.form for each in versions) and not self._may_be_deselected(record)
-        kept = before if is_comparable else min(versions)
-        waiting = kept._replace(rendering=self._unrendered, selection=min(versions).selection)
+        comparable = [each for each in versions if each.form == before.form]
+        present = min(comparable or versions)
+        kept = before if comparable and not self._may_be_deselected(record) else present
+        waiting = kept._replace(rendering=self._unrendered, selection=present.selection)
         return with_record(decision, replace(record, item_digest=str(waiting)))
 
     def _follows(self, decision: Decision) -> bool:

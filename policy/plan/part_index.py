@@ -30,7 +30,7 @@ class PartIndex:
         """If a target has too many items to name them, each part of its unit may be one of them."""
         return self.listed(target) if listed_digests(target.item) else self._by_unit.get(target.unit, [])
 
-    def has_all(self, target: Record) -> bool:
+    def has_all(self, target: Desired | Record) -> bool:
         """Whether each item of a target is known to have a part."""
         digests = listed_digests(target.item)
         return bool(digests) and all(digest in self._by_digest for digest in digests)

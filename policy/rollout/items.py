@@ -1,16 +1,18 @@
 """Keeps the items of `forEach`, which any team can write, from starting or halting the rollout of all teams."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Container, Iterable
 from itertools import chain, islice, zip_longest
 
 from apis.meta import Key
-from apis.parts import is_part, split_part
+from apis.parts import is_part, is_several, is_shared_with_spec, split_part
+from apis.parts import part as part_name
 from apis.record import Record
 from policy.plan.item_edits import ItemDigest, ItemDigests, by_part, is_outdated
+from policy.plan.order import Plan
 from policy.plan.part_index import PartIndex
 from policy.rollout.parts import Items
-from policy.ssa.payload import digest_of
+from policy.ssa.payload import Desired, digest_of
 
 MAX_DIGESTS = 2000
 """The length of each list in the status."""
@@ -27,6 +29,12 @@ def excuses(failures: Collection[tuple[str, str | Key]]) -> frozenset[str]:
     room = max(MAX_DIGESTS // 2, MAX_DIGESTS - len(parts))
     copies = _in_turns(((unit, str(name)) for unit, name in failures if isinstance(name, Key)), room)
     return _extended(frozenset(map(tag, copies)), parts)
+
+
+def subject_of(target: Desired | Record) -> str:
+    """The part whose excuse applies to a target. A target that only items share is a part by itself."""
+    is_of_items = is_several(target.item) and not is_shared_with_spec(target.item)
+    return part_name(target.unit, str(target.key)) if is_of_items else target.part
 
 
 def has_excuse(excused: frozenset[str], name: str | Key) -> bool:
@@ -69,6 +77,27 @@ def with_outdated(excused: frozenset[str], records: Iterable[Record], present: I
         if record.item_digest:
             outdated[record.part] = outdated.get(record.part, True) and is_outdated(record, versions.get(record.part, ()))
     return _extended(excused, {part for part in outdated if outdated[part]})
+
+
+def with_deleted(excused: frozenset[str], plan: Plan, present: ItemDigests, selections: Container[str]) -> frozenset[str]:
+    """Add the parts whose items are missing from an unchanged query. Their data may wait for a long time."""
+    parts = {part for part, _ in present}
+    index = PartIndex(parts)
+    targets = (each.source for each in plan.decisions if each.item.known and each.item.desired is None)
+    selected = (target for target in targets if ItemDigest.parse(target.item_digest).selection in selections)
+    missing = (subject_of(target) for target in selected if parts.isdisjoint(index.possible(target)))
+    return _extended(excused, filter(is_part, missing))
+
+
+def with_shared(excused: frozenset[str], plan: Plan, present: ItemDigests) -> frozenset[str]:
+    """Add the targets of several items, if all these items are excused."""
+    shared = [each.source for each in plan.decisions if is_several(each.source.item)] if excused and present else []
+    if not shared:
+        return excused
+    index = PartIndex(part for part, _ in present)
+    complete = (target for target in shared if index.has_all(target))
+    found = (subject_of(target) for target in complete if all(has_excuse(excused, part) for part in index.listed(target)))
+    return _extended(excused, filter(is_part, found))
 
 
 def with_new(excused: frozenset[str], records: Iterable[Record], present: ItemDigests, *, is_running: bool) -> frozenset[str]:

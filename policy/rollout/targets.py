@@ -13,6 +13,7 @@ from policy.kube.contents import grants_access, has_data
 from policy.plan.changes import is_replaced, withdrawal
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
 from policy.plan.groups import CurrentGroups
+from policy.plan.item_edits import ItemDigest
 from policy.plan.records import attributed, first_record
 from policy.record_index import RecordIndex
 from policy.rollout.advance import Unready
@@ -57,6 +58,12 @@ def is_withdrawn_in_waves(record: Record | None) -> bool:
     """Whether a rollout has withdrawn this target."""
     change = withdrawal(record)
     return change is not None and change.waves
+
+
+def is_withdrawn_by_item(record: Record) -> bool:
+    """Whether the target of an item is withdrawn, and a rollout cannot be the cause."""
+    change = withdrawal(record)
+    return change is not None and not change.waves and bool(ItemDigest.parse(record.item_digest).selection)
 
 
 def is_pruned(decision: Decision) -> bool:
@@ -147,14 +154,15 @@ class Waiting:
         tenant_has_left = bool(record.tenant) and record.tenant not in self.tenants
         if tenant_has_left:
             return False
-        if is_replaced(record) and not grants_access(record.key) and self._is_immediate(record):
+        is_withdrawn_secret = bool(record.item) and record.key.kind == "Secret" and not has_data(record)
+        is_access = grants_access(record.key) or (skips_wave and is_withdrawn_secret)
+        if is_replaced(record) and not is_access and self._is_immediate(record):
             return True  # the targets that wait for their wave may still use the old name
         if skips_wave or self.current_groups.is_immediate(record):
             return False
         if is_withdrawn_in_waves(record):
             return True
 
-        is_withdrawn_secret = bool(record.item) and record.key.kind == "Secret" and not has_data(record)
         renamed = Slot.of(record) in self.creates and not (grants_access(record.key) or is_withdrawn_secret)
         return renamed and record.policy.rollout is Pace.WAVES
 
@@ -209,6 +217,12 @@ def counts(record: Record) -> bool:
 def is_refused(record: Record) -> bool:
     """Whether a target has not received its manifest, and a retry is unlikely to change that."""
     return not record.ok and record.reason not in _TRANSIENT and record.reason != Reason.UNHEALTHY
+
+
+def lacks_manifest(record: Record) -> bool:
+    """Whether a target has not received its manifest, for a reason that its item can cause."""
+    is_blocked = not record.ok and record.reason in (Reason.FORBIDDEN, Reason.RECREATE_BLOCKED, Reason.TERMINATING)
+    return not record.uid or is_blocked or is_refused(record)
 
 
 def unready_units(

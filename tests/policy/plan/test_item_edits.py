@@ -13,7 +13,7 @@ from policy.plan.changes import with_record
 from policy.plan.decision import Decision, Item, Verb
 from policy.plan.item_edits import selection_digest, with_item_edits
 from policy.plan.order import Plan
-from policy.rollout.items import excuses, has_excuse, with_new, with_outdated
+from policy.rollout.items import excuses, has_excuse, subject_of, with_deleted, with_new, with_outdated, with_shared
 from tests.support.build import OWNER, record, want
 
 ITEM = "Secret solar-dev/a"
@@ -198,3 +198,33 @@ def test_a_narrower_scope_changes_the_selection():
     group = Group("g", for_each=Query("", "v1", "Secret"))
     narrower = replace(SCOPE, tenants=Selector((Requirement("tier", "Exists"),)))
     assert selection_digest(group, SCOPE) != selection_digest(group, narrower)
+
+
+@pytest.mark.parametrize(
+    ("selection", "present", "known", "excused"),
+    [("s", {}, True, True), ("t", {}, True, False), ("s", {}, False, False), ("s", {(PART, "g"): "f/1//s"}, True, False)],
+)
+def test_a_missing_item_is_excused_unless_the_query_has_changed_or_failed(selection, present, known, excused):
+    plan = Plan(OWNER, (role(f"f/1/p/{selection}", None, known=known),))
+    assert has_excuse(with_deleted(frozenset(), plan, present, {"s"}), PART) is excused
+
+
+@pytest.mark.parametrize(("sharers", "present", "excused"), [(TWO, [], True), (TWO, [PART], False), ([ITEM, ""], [], False)])
+def test_a_shared_target_is_excused_when_all_its_items_are_deleted(sharers, present, excused):
+    old = role("f/1/p/s", None, item=several(sharers))
+    found = with_deleted(frozenset(), Plan(OWNER, (old,)), {(part, "g"): "f/1//s" for part in present}, {"s"})
+    assert has_excuse(found, subject_of(old.source)) is excused
+
+
+@pytest.mark.parametrize(("sharers", "edited", "excused"), [(TWO, TWO, True), (TWO, [ITEM], False), ([ITEM, ""], TWO, False)])
+def test_a_shared_target_is_excused_with_all_its_items(sharers, edited, excused):
+    new = role(None, "f/1/p", item=several(sharers))
+    before = excuses([("solar-dev", f"solar-dev|{item}") for item in edited])
+    found = with_shared(before, Plan(OWNER, (new,)), {(f"solar-dev|{item}", "g"): "f/1" for item in TWO})
+    assert has_excuse(found, subject_of(new.source)) is excused
+
+
+def test_a_deselected_item_is_replaced_in_the_record_by_one_of_its_kind():
+    plan = Plan(OWNER, (role("f/1/p/t", None, item=several(MANY)),))
+    [decision] = with_item_edits(plan, {(PART, "g"): "f/2//s", (f"{PART}z", "h"): "a/3//u"}, 7).decisions
+    assert decision.item.record.item_digest == "f/2/@7/s"
