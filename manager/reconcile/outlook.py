@@ -18,7 +18,7 @@ from manager.reconcile.interruption import Interruption
 from manager.reconcile.logs import logger
 from manager.reconcile.packed import unpacked
 from manager.reconcile.plan_context import PlanRequest
-from manager.reconcile.planner import owner_of, plan_units, propose_nothing
+from manager.reconcile.planner import owner_of, plan_units, propose_nothing, with_item_changes
 from manager.reconcile.prune import Pruning, record_choices, remaining_bindings
 from manager.reconcile.revocation import open_bindings, replacements_in, revoke, unrendered_bindings
 from manager.reconcile.rollout import Waves
@@ -105,12 +105,14 @@ async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -
     wanted = set[Key]()
     bindings = []
     removals: list[Decision] = []
+    item_digests: dict[tuple[str, str], str] = {}
     is_complete = not (plan_ctx.tenancy.unclear or plan_ctx.tenancy.unknown)
     for at in range(0, len(units), size):
         request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
         proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
         state.add_sources(proposal.sources.keys() - state.last_plan.sources.keys())
         wanted |= proposal.wanted
+        item_digests |= proposal.item_digests
         bindings += open_bindings(proposal)
         removals += proposal.plan.removals
         is_complete = is_complete and not proposal.problems
@@ -119,7 +121,7 @@ async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -
     shared = {key: state.records[key] for key in state.records.of((SHARED,)) if key not in wanted}
     proposal = await propose_nothing(plan_ctx, state.parent, shared, PlanRequest(ctx.clock.now()))
     if is_complete:
-        removals += proposal.plan.removals
+        removals += with_item_changes(proposal.plan, state.parent, intent, item_digests).removals
     else:
         bindings += unrendered_bindings(shared.values())
 
@@ -172,7 +174,9 @@ async def revoke_ahead(ctx: ReconcileContext, state: ParentState, save: Save, st
     removals = Plan(outlook.owner, tuple(outlook.removals))
     if not state.parent.deleting:
         removals = within_budget(removals, state.parent, state.records, state.pruned, ctx.clock.now()).plan
-    unfinished, result = await prune_people(ctx, state, outlook, removals, save, stopped)
+    # The steps record the removals that wait. These decisions may be older, and would overwrite those records.
+    due = removals.having(removal for removal in removals.decisions if not outlook.postponed(removal))
+    unfinished, result = await prune_people(ctx, state, outlook, due, save, stopped)
     if not stopped():
         await revoke(ctx, state, outlook.owner, unfinished)
     for decision in outlook.bindings:

@@ -1,6 +1,6 @@
 """Plans a parent without writing a target: select units, read sources, render, read the live targets, and decide."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
@@ -32,7 +32,7 @@ from policy.plan.deletion import blocked_by
 from policy.plan.departure import departures
 from policy.plan.gate import Open, gate
 from policy.plan.hints import Finding, ScopeHints, scope_hints
-from policy.plan.item_edits import selection_digests, with_item_edits
+from policy.plan.item_edits import ItemDigests, selection_digests, with_item_edits
 from policy.plan.items import may_be_kept_elsewhere
 from policy.plan.merge_guards import guarded
 from policy.plan.order import Plan, in_apply_order
@@ -121,9 +121,7 @@ async def plan_units(
     items = await Peers(plan_ctx, parent, request.now).compare(await without_detours(items, inputs))
     items = [guarded(item, intent, owner.manager) async for item in paced(items)]
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)
-    if intent.rollout is not None and any(group.for_each for group in intent.groups):
-        failed = (problem.part for problem in rendering.problems if problem.item)
-        plan = with_item_edits(plan, inputs.item_digests, parent.generation, failed, selection_digests(intent))
+    plan = with_item_changes(plan, parent, intent, inputs.item_digests, rendering.problems)
     return Proposal(
         plan=plan if owner.traits.all_or_nothing else numbered(plan, records, inputs.bases.follows),
         identity=actor.identity,
@@ -144,6 +142,16 @@ async def plan_units(
         item_digests=inputs.item_digests,
         narrow=concerns_others(desired, records, request.units) or _prunes_for_others(plan, intent, request),
     )
+
+
+def with_item_changes(
+    plan: Plan, parent: Parent, intent: Intent, digests: ItemDigests, problems: Iterable[UnitProblem] = ()
+) -> Plan:
+    """Mark the decisions that skip their wave because of an item of `forEach`."""
+    if intent.rollout is None or not any(group.for_each for group in intent.groups):
+        return plan
+    failed = (problem.part for problem in problems if problem.item)
+    return with_item_edits(plan, digests, parent.generation, failed, selection_digests(intent))
 
 
 def _prunes_for_others(plan: Plan, intent: Intent, request: PlanRequest) -> bool:

@@ -130,9 +130,12 @@ class Pruning:
         ctx = self.ctx
         state = self.state
         executed: list[Decision] = []
+        early = {decision.key for decision in plan.decisions if decision.skips_wave}
 
         async def again(stale: frozenset[Key]) -> Plan:
-            fresh = await self._checked(self._judged(await _plan(ctx, state, stale)))
+            fresh = await _plan(ctx, state, stale)  # it renders nothing, so it cannot tell which items have changed
+            fresh = fresh.having(replace(each, skips_wave=each.key in early) for each in fresh.decisions)
+            fresh = await self._checked(self._judged(fresh))
             executed.extend(fresh.decisions)
             return fresh
 

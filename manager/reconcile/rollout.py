@@ -33,7 +33,7 @@ from policy.rollout.items import excuses, has_excuse
 from policy.rollout.messages import events, wave_event
 from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from policy.rollout.revision import begin, is_deferred, is_starving
-from policy.rollout.targets import Slot, Waiting, counts, pending_record, unready_units
+from policy.rollout.targets import Slot, Waiting, counts, is_withdrawn_in_waves, pending_record, unready_units
 from policy.rollout.waves import Fleet
 from policy.tenancy import select
 
@@ -146,7 +146,13 @@ class Waves:
         tenants = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).tenants or plan_ctx.tenancy.tenants
         waits = Waiting(progress, survey.fleet.units, tenants, survey.changing(progress), survey.current_groups)
         withdrawn = {record.key: record for record in survey.withdrawn(stored)}
-        return lambda decision: waits(with_record(decision, withdrawn[decision.key]) if decision.key in withdrawn else decision)
+
+        def postponed(decision: Decision) -> bool:
+            latest = self._state.records.get(decision.key)  # a concurrent reconcile may have started the rollout by now
+            marked = latest if is_withdrawn_in_waves(latest) else withdrawn.get(decision.key)
+            return waits(with_record(decision, marked) if marked else decision)
+
+        return postponed
 
     def pace_access(self) -> Result:
         """After the forecast of a blocked parent, start or schedule the next wave of its withdrawn access."""

@@ -1,10 +1,15 @@
 """The access that an item of `forEach` withdraws does not wait for a wave."""
 
+import asyncio
+
 import pytest
 
 from apis.parts import MAX_LISTED
+from apis.problems import Stale
+from manager.transport.client import REVOKING
 from tests.scenario.test_for_each import change, derived, distribute, each, fails_with, has, item
 from tests.support.api import eventually, ref
+from tests.support.faults import Faulty, fail
 from tests.support.item_rollouts import ACCESS, SLOWLY, binding, edit, pause, rollout, users
 from tests.support.stage import RBAC, config_map
 
@@ -302,3 +307,90 @@ def test_the_immediate_target_of_a_replaced_item_stays_until_the_wave_unless_it_
     stage.gone(ref("v1", "Secret", "v1", b))
     manager.idle()
     assert stage.read(config_map("v1-d", None, b))["data"] == {"v": "1"}
+
+
+def test_a_binding_that_skips_its_wave_still_does_after_a_conflict(stage):
+    _, b = spaces = [stage.namespace(name) for name in "ab"]
+    _, deleted = (item(stage, "x", space) for space in spaces)
+    faults = [fail(Stale("the binding has changed"))]
+
+    def judge(call):
+        return faults.pop() if faults and (call.verb, call.namespace) == ("delete", b) else None
+
+    manager = stage.wrapped_manager(lambda cluster: Faulty(cluster, judge))
+    stage.ready(parent := distribute(stage, each(stage, binding("bob")), *spaces))
+    pause(stage, parent, each(stage), spaces)
+    manager.idle()
+    stage.delete(deleted)
+    stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "x", b))
+    assert not faults
+
+
+@pytest.mark.e2e
+def test_a_shared_binding_ends_with_its_items_while_the_reconcile_hangs(stage, monkeypatch):
+    a, b, c = spaces = [stage.namespace(name) for name in "abc"]
+    _, *sharers = (item(stage, "x", space, v="1", to=place) for space, place in ((a, a), (b, stage.home), (c, stage.home)))
+    central = binding("bob") | {"metadata": {"name": "old", "namespace": "{{ item.data.to }}"}}
+    removed = asyncio.Event()
+    faults = []
+
+    async def hang(_faulty, send):
+        await removed.wait()
+        return await send()
+
+    def judge(call):
+        if (call.verb, call.namespace) == ("delete", stage.home):
+            removed.set()
+        return faults.pop() if faults and call.resource.kind == "ConfigMap" and not REVOKING.get() else None
+
+    manager = stage.wrapped_manager(lambda cluster: Faulty(cluster, judge))
+    stage.ready(parent := distribute(stage, each(stage, central), *spaces))
+    pause(stage, parent, each(stage), spaces)
+    manager.idle()
+    monkeypatch.setattr("manager.reconcile.outlook.SLOW", 0.05)
+    faults.append(hang)
+    for sharer in sharers:
+        stage.delete(sharer)
+    stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "old", stage.home))
+
+
+@pytest.mark.e2e
+def test_a_binding_waits_for_its_wave_if_a_slow_reconcile_starts_the_rollout_during_a_forecast(stage, monkeypatch):
+    _, b = spaces = [stage.namespace(name) for name in "ab"]
+    for space in spaces:
+        item(stage, "x", space)
+    planned, started = asyncio.Event(), asyncio.Event()
+    clusters, lists = [], []
+
+    def after(event):
+        async def fault(_faulty, send):
+            await event.wait()
+            return await send()
+
+        return fault
+
+    def judge(call):
+        if call.resource.kind != "ConfigMap":
+            return None
+        if call.writes:
+            started.set()
+        if not REVOKING.get():
+            return after(planned)
+        lists.append(call)
+        if len(lists) > len(spaces):  # the removals are planned, and the forecast has begun
+            planned.set()
+        return after(started) if planned.is_set() else None
+
+    def wrap(cluster):
+        clusters.append(Faulty(cluster, judge) if clusters else cluster)
+        return clusters[-1]
+
+    manager = stage.wrapped_manager(wrap)
+    stage.ready(parent := distribute(stage, each(stage, binding("bob")), *spaces))
+    manager.stop()
+    monkeypatch.setattr("manager.reconcile.outlook.SLOW", 0.05)
+    edit(stage, parent, each(stage), spaces, rollout=SLOWLY)
+    manager.start()
+    eventually(lambda: stage.read(parent)["status"].get("rollout", {}).get("waitingFor") == "Interval")
+    manager.idle()
+    assert users(stage, "x", b) == ["bob"]
