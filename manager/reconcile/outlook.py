@@ -121,7 +121,10 @@ async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -
     shared = {key: state.records[key] for key in state.records.of((SHARED,)) if key not in wanted}
     proposal = await propose_nothing(plan_ctx, state.parent, shared, PlanRequest(ctx.clock.now()))
     if is_complete:
-        removals += with_item_changes(proposal.plan, state.parent, intent, item_digests).removals
+        together = proposal.plan.having((*bindings, *proposal.plan.removals))  # a replacement may have to skip its wave too
+        marked = with_item_changes(together, state.parent, intent, item_digests).decisions
+        bindings = [decision for decision in marked if decision.key not in shared]
+        removals += [decision for decision in marked if decision.key in shared]
     else:
         bindings += unrendered_bindings(shared.values())
 

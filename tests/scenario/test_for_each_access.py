@@ -326,6 +326,16 @@ def test_a_binding_that_skips_its_wave_still_does_after_a_conflict(stage):
     assert not faults
 
 
+def after(event):
+    """A fault that delays a request until the event."""
+
+    async def fault(_faulty, send):
+        await event.wait()
+        return await send()
+
+    return fault
+
+
 @pytest.mark.e2e
 def test_a_shared_binding_ends_with_its_items_while_the_reconcile_hangs(stage, monkeypatch):
     a, b, c = spaces = [stage.namespace(name) for name in "abc"]
@@ -333,10 +343,6 @@ def test_a_shared_binding_ends_with_its_items_while_the_reconcile_hangs(stage, m
     central = binding("bob") | {"metadata": {"name": "old", "namespace": "{{ item.data.to }}"}}
     removed = asyncio.Event()
     faults = []
-
-    async def hang(_faulty, send):
-        await removed.wait()
-        return await send()
 
     def judge(call):
         if (call.verb, call.namespace) == ("delete", stage.home):
@@ -348,7 +354,7 @@ def test_a_shared_binding_ends_with_its_items_while_the_reconcile_hangs(stage, m
     pause(stage, parent, each(stage), spaces)
     manager.idle()
     monkeypatch.setattr("manager.reconcile.outlook.SLOW", 0.05)
-    faults.append(hang)
+    faults.append(after(removed))
     for sharer in sharers:
         stage.delete(sharer)
     stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "old", stage.home))
@@ -361,13 +367,6 @@ def test_a_binding_waits_for_its_wave_if_a_slow_reconcile_starts_the_rollout_dur
         item(stage, "x", space)
     planned, started = asyncio.Event(), asyncio.Event()
     clusters, lists = [], []
-
-    def after(event):
-        async def fault(_faulty, send):
-            await event.wait()
-            return await send()
-
-        return fault
 
     def judge(call):
         if call.resource.kind != "ConfigMap":
@@ -394,3 +393,35 @@ def test_a_binding_waits_for_its_wave_if_a_slow_reconcile_starts_the_rollout_dur
     eventually(lambda: stage.read(parent)["status"].get("rollout", {}).get("waitingFor") == "Interval")
     manager.idle()
     assert users(stage, "x", b) == ["bob"]
+
+
+@pytest.mark.soak
+def test_a_shared_binding_waits_for_its_replacements_while_the_reconcile_hangs(stage, monkeypatch):
+    a, b, c = spaces = [stage.namespace(name) for name in "abc"]
+    _, *sharers = (item(stage, "x", space, v="1", to=place) for space, place in ((a, a), (b, stage.home), (c, stage.home)))
+    first, second = (
+        each(stage, binding("bob") | {"metadata": {"name": name, "namespace": "{{ item.data.to }}"}})
+        for name in ("old", "{{ item.metadata.namespace }}")
+    )
+    revoked = asyncio.Event()
+    faults, lists = [], []
+
+    def judge(call):
+        if call.resource.kind != "ConfigMap":
+            return None
+        if REVOKING.get():
+            lists.append(call)
+        if len(lists) > 4 * len(spaces):  # two revocations have planned and surveyed all namespaces
+            revoked.set()
+        return faults.pop() if faults and not REVOKING.get() else None
+
+    manager = stage.wrapped_manager(lambda cluster: Faulty(cluster, judge))
+    stage.ready(parent := distribute(stage, first, *spaces))
+    pause(stage, parent, second, spaces)
+    manager.idle()
+    monkeypatch.setattr("manager.reconcile.outlook.SLOW", 0.05)
+    faults.append(after(revoked))
+    for sharer in sharers:
+        change(stage, sharer, other="1")
+    stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "old", stage.home))
+    assert users(stage, b, stage.home) == users(stage, c, stage.home) == ["bob"]
