@@ -12,6 +12,7 @@ from apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Unavailabl
 from apis.reasons import Reason
 from apis.record import SHARED
 from manager.library.expiry import note_ends, prune_ended
+from manager.library.scheduler import SingleCall
 from manager.reconcile.desired import Rendering
 from manager.reconcile.finalize import finalize, give_up_without_account, prune_unguarded
 from manager.reconcile.hooks import NATIVE
@@ -19,11 +20,13 @@ from manager.reconcile.observe import _is_known
 from manager.reconcile.orphans import match_orphans
 from manager.reconcile.peers import Peers, _can_join
 from manager.reconcile.prune import OUTDATED_DELAY, prune, prune_all, record_choices
-from manager.reconcile.revocation import unrendered_bindings
+from manager.reconcile.revocation import _remove_people, unrendered_bindings
 from manager.reconcile.state import WHOLE
+from policy.account import Accounts
 from policy.plan.decide import decide
 from policy.plan.order import Plan
 from policy.plan.removal import SHORT_WAIT, Claim
+from policy.plan.subjects import Person
 from policy.ssa.ownership import observe
 from tests.policy.test_tenancy import WORLD, intent
 from tests.support.build import ME, OTHER, OWNER, hold, item, live, parent, record, want
@@ -358,6 +361,13 @@ async def test_a_target_that_may_still_be_pruned_is_not_left_behind(scene, exist
     assert MAP.key in state.records
 
 
+async def test_a_target_without_a_known_service_account_is_not_left_behind(scene):
+    scheduler = SingleCall(replace(scene.plan_ctx, accounts=Accounts()))
+    state = await scene.state(parent(), record(account=""))
+    await give_up_without_account(replace(scene.ctx, scheduler=scheduler, account_grace=0), state)
+    assert state.records[MAP.key] == record(account="")
+
+
 async def test_each_target_is_given_up_by_its_own_service_accounts(scene):
     scene.add_target(want("existing", kind="ServiceAccount", namespace="platform"))
     records = [record(want(name), account=f"platform/{name}") for name in ("existing", "missing", "also-missing")]
@@ -394,3 +404,12 @@ async def test_a_release_does_not_wait_for_a_broken_parent_that_has_applied_its_
 def test_the_bindings_of_a_parent_that_cannot_render_are_still_judged():
     (decision,) = unrendered_bindings([record(), record(BINDING)])
     assert (decision.key, decision.item.known) == (BINDING.key, False)
+
+
+async def test_a_failed_revocation_reports_its_people_and_its_reason(scene):
+    scene.cluster.problems["get"] = Unavailable("no response")
+    state = await scene.state(parent(), record(BINDING))
+    [decision] = unrendered_bindings([record(BINDING)])
+    people = frozenset({Person("User", "alice")})
+    failed = await _remove_people(scene.ctx, state, OWNER, [(decision, people)])
+    assert (failed[BINDING.key].people, failed[BINDING.key].reason) == (people, Reason.UNAVAILABLE)

@@ -80,6 +80,13 @@ async def test_an_instance_removes_its_finalizer_after_the_delete(scene, metadat
     assert scene.read(MAP) is None
 
 
+@pytest.mark.parametrize(("owner", "finalizers"), [(OWNER, ["example.com/keep"]), (INSTANCE, [])])
+async def test_a_target_without_the_finalizer_of_copyhold_is_deleted_without_a_read(scene, owner, finalizers):
+    scene.cluster.forbid("get", "metadata")
+    await perform(scene, remove, scene.add_target(MAP, parent(), finalizers=finalizers), owner)
+    assert scene.cluster.sent == [("delete", ACCOUNT, ME)]
+
+
 async def test_a_cleaned_up_job_stays_recorded(scene):
     outcome = await perform(scene, remove, scene.add_target(MAP, parent()), reason=Reason.CLEANED_UP)
     assert (outcome.record.reason, outcome.wrote) == (Reason.CLEANED_UP, True)
@@ -113,10 +120,21 @@ async def test_an_invalid_release_deletes_only_the_target_that_a_permit_leaves_t
     assert scene.cluster.sent == [(verb, ACCOUNT, ME)]
 
 
+async def test_an_invalid_release_reports_the_target_as_left_behind(scene):
+    scene.cluster.problems["apply"] = IMMUTABLE
+    outcome = await perform(scene, release, scene.add_target(MAP, parent()))
+    assert outcome.decision.reason == Reason.TARGETS_LEFT_BEHIND
+
+
 async def test_a_restored_target_with_unknown_fields_is_not_released(scene):
     with pytest.raises(Blocked, match="copyhold release ConfigMap settings") as raised:
         await perform(scene, release, scene.add_target(MAP, parent()), reason=Reason.RESTORED)
     assert raised.value.reason == Reason.UNRESOLVED
+
+
+async def test_the_controller_keeps_an_owner_reference_that_a_user_has_added_to_an_orphan(scene):
+    await perform(scene, orphan, scene.add_target(MAP, parent(), ownerReferences=[{"uid": ME}]))
+    assert scene.read(MAP)["metadata"]["ownerReferences"] == [{"uid": ME}]
 
 
 async def test_orphaning_keeps_the_content_and_the_labels_of_other_parents(scene):

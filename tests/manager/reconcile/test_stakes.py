@@ -1,6 +1,7 @@
 """The reads and the requeues on which the rules for data depend, in memory."""
 
 from dataclasses import replace
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
@@ -12,7 +13,9 @@ from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
 from manager.reconcile.actions.outcome import ExecuteOptions
 from manager.reconcile.actions.removing import orphan
 from manager.reconcile.contents import OtherContents
+from manager.reconcile.live import resource_of
 from manager.reconcile.prune import poll_removals, prune, prune_all
+from manager.reconcile.stakes import protect_data
 from policy.plan.confirmations import confirm, is_confirmed
 from policy.plan.containers import Stay
 from policy.plan.decide import Decision, Verb
@@ -21,9 +24,11 @@ from policy.ssa.ownership import observe
 from policy.tenancy import TenantSource
 from tests.support.build import OTHER, OWNER, hold, item, live, parent, record, want
 from tests.support.objects import Objects
-from tests.support.pruning import MAP, NOW, Scene, save_nothing
+from tests.support.pruning import CONTROLLER, MAP, NOW, Scene, save_nothing
 
 SPACE = want("solar-dev", kind="Namespace", namespace="")
+DATABASE = want("orders", kind="Database", api="example.com/v1")
+CRD = want("databases.example.com", kind="CustomResourceDefinition", namespace="", api="apiextensions.k8s.io/v1")
 
 
 async def test_the_parents_that_reach_a_namespace_are_asked_for_its_contents():
@@ -101,3 +106,44 @@ async def test_a_confirmation_is_recorded_while_its_removal_is_delayed():
     removal = Decision(item(None, live(hold()), confirm(record(), Reason.PRUNE_BLOCKED)), Verb.REMOVE, Reason.NOT_WANTED)
     await prune(replace(scene.ctx, patience=1.0), state, Plan(OWNER, (removal,)), save_nothing)
     assert is_confirmed(state.records[MAP.key], Reason.PRUNE_BLOCKED)
+
+
+@pytest.mark.parametrize("confirms_data", [True, False])
+async def test_data_of_another_parent_keeps_its_namespace_if_it_needs_a_confirmation(confirms_data):
+    async def records_of(_other):
+        return {DATABASE.key: record(DATABASE)}
+
+    scene = Scene()
+    scene.add_parent(parent("other", uid=OTHER))
+    plan_ctx = replace(scene.plan_ctx, records_of=records_of, confirms_data=confirms_data)
+    contents = await OtherContents(plan_ctx, parent(), None, NOW).recorded({SPACE.key})
+    assert [content.stay for content in contents] == ([Stay.RENDERED] if confirms_data else [])
+
+
+async def test_an_unrecorded_orphan_in_a_crd_is_reported_by_name():
+    scene = Scene()
+    reader = Mock(spec=["doubt"], list=scene.cluster.list, served=AsyncMock(return_value=[resource_of(DATABASE)]))
+    scene.add_target(DATABASE, labels={ORPHANED: "true"})
+    contents = await OtherContents(replace(scene.plan_ctx, reader=reader), parent(), None, NOW).unrecorded({CRD.key})
+    assert contents == [(CRD.key, Stay.ORPHAN, str(DATABASE.key))]
+
+
+async def protected_removal(plan_ctx, verb):
+    recorded = record(DATABASE)
+    plan = Plan(OWNER, (Decision(item(None, live(hold()), recorded), verb, Reason.NOT_WANTED, created=True),))
+    [decision] = (await protect_data(plan_ctx, parent(), plan, {DATABASE.key: recorded}, {DATABASE.key}, NOW)).decisions
+    return decision
+
+
+@pytest.mark.parametrize(("confirms_data", "reason"), [(True, Reason.CONFIRMATION_PENDING), (False, Reason.NOT_WANTED)])
+async def test_the_flag_confirm_data_deletion_blocks_the_deletion_of_data(confirms_data, reason):
+    decision = await protected_removal(replace(Scene().plan_ctx, confirms_data=confirms_data), Verb.REMOVE)
+    assert (decision.reason, decision.writes) == (reason, not confirms_data)
+
+
+@pytest.mark.parametrize("created", [True, False])
+async def test_an_orphan_is_labelled_if_another_parent_has_created_its_crd(created):
+    scene = Scene()
+    scene.add_target(CRD, parent("other", uid=OTHER), created=created)
+    scene.cluster.forbid(CONTROLLER)  # the ServiceAccount must read the CRD
+    assert (await protected_removal(scene.plan_ctx, Verb.ORPHAN)).labels_orphan is created

@@ -11,10 +11,10 @@ from apis.record import Change
 from policy.plan.access import AccessRule, Unfinished
 from policy.plan.decide import decide
 from policy.plan.removal import Facts
-from policy.plan.subjects import Person, Replacements, Subjects, names_in, subjects_of
+from policy.plan.subjects import Person, Replacements, Subjects, names_in, removable_by_controller, subjects_of
 from policy.record_index import RecordIndex
-from tests.support.build import OWNER, hold, item, live, parent, record, want
-from tests.support.pruning import ENDED, NOW
+from tests.support.build import OWNER, entry, hold, item, live, parent, record, want
+from tests.support.pruning import ENDED, NOW, Scene
 
 ALICE = Person("User", "alice")
 BOB = Person("User", "bob")
@@ -118,3 +118,11 @@ def test_the_binding_of_another_item_is_no_replacement():
     new = replace(binding(ALICE, name="new"), item="ConfigMap a/x")
     found = [Replacements([new]).of(replace(OLD, item=item), ALICE) for item in (new.item, "ConfigMap b/x")]
     assert found == [[new.key], []]
+
+
+@pytest.mark.parametrize(("created", "edited", "removable"), [(True, False, {ALICE}), (True, True, set()), (False, False, set())])
+def test_the_controller_removes_unrecorded_people_only_from_a_created_and_unedited_binding(created, edited, removable):
+    found = Scene().add_target(binding(ALICE), parent(), created=created)
+    if edited:
+        found["metadata"]["managedFields"].append(entry("kubectl-edit", {"f:subjects": {}}, operation="Update"))
+    assert removable_by_controller(found, replace(OLD, created=created), frozenset({ALICE}), OWNER) == removable

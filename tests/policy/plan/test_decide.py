@@ -1028,3 +1028,22 @@ def test_problem_keeps_its_reason_and_message() -> None:
 def test_cleanup_needs_only_the_inventory() -> None:
     remembered: Record = record(want(condition="object == null"))
     assert decide(item(None, MINE, remembered, condition=False), OWNER).verb is Verb.REMOVE
+
+
+@pytest.mark.parametrize(("found", "rebuilt"), [(MINE, False), (live(), True)])
+def test_only_a_lost_managed_fields_entry_is_rebuilt(found: Live, rebuilt: bool) -> None:
+    decision = decide(item(want(body={"data": {"a": "2"}}), found, record()), OWNER)
+    assert (decision.verb, bool(decision.former)) == (Verb.APPLY, rebuilt)
+
+
+@pytest.mark.parametrize(
+    ("target", "verb"),
+    [
+        (want(kind="PersistentVolume", namespace=""), Verb.RELEASE),
+        (want(kind="PersistentVolumeClaim"), Verb.RELEASE),
+        (want(kind="Secret"), Verb.REMOVE),
+    ],
+)
+def test_an_ended_permit_leaves_only_volumes_to_another_parent(target: Desired, verb: Verb) -> None:
+    shared = item(None, live(hold(), hold(OTHER)), record(target), held=(hold(OTHER),))
+    assert decide(shared, replace(OWNER, temporary=True)).verb is verb

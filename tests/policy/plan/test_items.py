@@ -185,6 +185,14 @@ def test_an_item_that_fails_for_its_new_tenant_keeps_only_its_data(kind, kept):
     assert not has_left_tenant(old, intent, Tenancy({}, {"solar-dev": {}}, {"solar-dev": "solar"}))
 
 
+@pytest.mark.parametrize(("scope", "kept"), [(ScopeKind.TENANT, True), (ScopeKind.ALL_NAMESPACES, False)])
+def test_a_failed_item_keeps_the_data_of_its_former_unit_after_a_change_to_scope_tenant(scope, kept):
+    intent = Intent((group(),), Scope(scope))
+    failed = FailedItems(intent)
+    failed.add("solar", A, intent.groups[0])
+    assert failed.keep(record(want(kind="PersistentVolumeClaim", unit="solar-dev"), item=A)) is kept
+
+
 @pytest.mark.parametrize(("edit", "edited"), [({}, True), ({"status": True}, False), ({"api_version": "v2"}, False)])
 def test_an_edit_of_the_query_is_no_edit_of_its_items(edit, edited):
     query = Query("", "v1", "Secret")

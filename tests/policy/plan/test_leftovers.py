@@ -7,6 +7,7 @@ import pytest
 
 from apis.intent import Deletion
 from apis.meta import RBAC, Key, Manifest
+from apis.reasons import Reason
 from policy.kube.velero import EXCLUDE_LABEL, RESTORE_LABEL
 from policy.plan.decide import Item, Verb
 from policy.plan.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
@@ -51,6 +52,11 @@ PROVEN = replace(BARE, live=Live("u", "1", holdings=(Holding(ENDED.manager, "cre
 )
 def test_leftover_gets_the_decision_in_the_table(item: Item, deleted: list[PermitMarks], verb: Verb) -> None:
     assert decide_leftover(item, deleted[0], deleted, NOW).verb == verb
+
+
+@pytest.mark.parametrize("deleted", [[RUNNING], [ENDED, RUNNING], [ORPHAN, replace(ENDED, uid="q")]])
+def test_leftover_that_waits_for_a_permit_has_the_reason_waiting(deleted: list[PermitMarks]) -> None:
+    assert decide_leftover(BARE, deleted[0], deleted, NOW).reason == Reason.WAITING
 
 
 @pytest.mark.parametrize(

@@ -64,6 +64,12 @@ def test_the_heir_inherits_neither_labels_of_copyhold_nor_fixed_fields_nor_lists
         pytest.param(shared(".data.x", ""), "adopted", [".data.x", ""], id="an adopter never deletes it"),
         pytest.param(shared(".subjects .roleRef", ""), "created", [".subjects", ".roleRef"], id="access ends"),
         pytest.param(shared(".roleRef", "", wrote("z", ".subjects")), "created", [".subjects", ".roleRef"], id="edited subjects"),
+        pytest.param(
+            shared(".data.x .metadata.ownerReferences .metadata.finalizers", ""),
+            "created",
+            [".metadata.finalizers .metadata.ownerReferences", ".data.x"],
+            id="owner references and finalizers are released",
+        ),
         pytest.param(shared(".data.x .type", ".data.a"), "created", [".data.x", ".data.a"], id="a fixed field stays"),
         pytest.param(shared(".roleRef .type", mark="adopted"), "adopted", [".type", ""], id="a binding needs its role"),
         pytest.param(
