@@ -39,9 +39,10 @@ def reconcile(world, parent, *, delayed):
         elif waits := frozenset(one for one in unapplied & (changed | claim.replacements) if one[0] == key[0]):
             need(not claim.heirs)
             world.situations.add("a removal waits for its replacement")
-            world.claims[parent, key] = claim._replace(replacements=waits)
+            without_waves = claim.without_waves if claim.replacements else "rollout" not in flags
+            world.claims[parent, key] = claim._replace(replacements=waits, without_waves=without_waves)
         else:
-            world.claims[parent, key] = claim._replace(replacements=waits)
+            world.claims[parent, key] = claim._replace(replacements=waits, without_waves=False)
             prune(world, parent, key, delayed=delayed)
 
 

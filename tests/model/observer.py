@@ -130,7 +130,9 @@ class Requests:
             return None
         namespace, status = self._cluster.spaces[key[0]], (await self._read(self._cluster.parent(parent))).get("status", {})
         waves = "rollout" in after.parents[parent] and "deleted" not in after.parents[parent]
-        if waves and namespace in status.get("rollout", {}).get("pending", ()):
+        claim = self._observer.before.claims.get((parent, key))
+        is_older = claim and claim.replacements and claim.without_waves
+        if waves and not is_older and namespace in status.get("rollout", {}).get("pending", ()):
             return "its wave has not started"
         for owner, (space, name) in sorted(after.claims):
             if (owner, space) == (parent, key[0]) and not await self._read(self._cluster.object(space, name)):

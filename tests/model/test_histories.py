@@ -19,6 +19,7 @@ REGRESSIONS = [
     "add a x 1 once; overwrite n1 x; policy a x once,orphan; policy a x force,orphan",
     "add a x 1 default; add b x 2 default; drop a x",
     "add a x 1 default; rename a x y refused",
+    "add b z 1 merge; drop b z; add b z 1 take; add a y 1 default; rename a y z 2; rollout a on; drop a z",
     "add a x 1 once; add b x 1 once; drop a x",
     "add a x 1 default; add b y 1 default; cordon b; add b x 1 default + drop a x",
     "add a x 1 default; cordon a; policy a x orphan; delete a",

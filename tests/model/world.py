@@ -71,6 +71,7 @@ class Claim(NamedTuple):
     payload: tuple = ()  # what it has last applied
     heirs: frozenset = frozenset()  # the parents that its deletion waits for
     overdue: bool = False  # the time for which a tenant's parent can delay the deletion is over
+    without_waves: bool = False  # the change that waits for `replacements` was made without a rollout
 
 
 class Halt(NamedTuple):
