@@ -65,9 +65,9 @@ def test_the_heir_inherits_neither_labels_of_copyhold_nor_fixed_fields_nor_lists
         pytest.param(shared(".subjects .roleRef", ""), "created", [".subjects", ".roleRef"], id="access ends"),
         pytest.param(shared(".roleRef", "", wrote("z", ".subjects")), "created", [".subjects", ".roleRef"], id="edited subjects"),
         pytest.param(
-            shared(".data.x .metadata.ownerReferences .metadata.finalizers", ""),
+            shared(".data.x .metadata.ownerReferences.a .metadata.finalizers.b", ""),
             "created",
-            [".metadata.finalizers .metadata.ownerReferences", ".data.x"],
+            [".metadata.finalizers.b .metadata.ownerReferences.a", ".data.x"],
             id="owner references and finalizers are released",
         ),
         pytest.param(shared(".data.x .type", ".data.a"), "created", [".data.x", ".data.a"], id="a fixed field stays"),
