@@ -127,7 +127,7 @@ def test_two_replicas_converge_after_random_faults_and_leak_nothing(place: Place
     place.namespace(tenant)
     steady = place.parent(tenant, group(config_map("steady", labels={"steady": "yes"})))
     place.ready(steady, timeout=CONVERGED)
-    untouched = place.targets(steady)
+    untouched = eventually(lambda: place.targets(steady), timeout=CONVERGED)  # Ready may precede the event of the namespace
     users = Users(place, place.tenant(), permit_namespace(place, "20s"), random.Random(SEED))
     end, tick = monotonic() + SECONDS, threading.Event()
     while monotonic() < end:
