@@ -148,8 +148,9 @@ class RunningController:
         """Stop as on a signal."""
         if self._thread is not None and self._loop is not None and self._stop is not None:
             self._loop.call_soon_threadsafe(self._stop.set)
-            self._thread.join(scaled(30))
-            self._thread = None
+            thread, self._thread = self._thread, None
+            thread.join(scaled(30))
+            assert not thread.is_alive(), "the controller did not stop"
             if self._error is not None:
                 raise self._error
 

@@ -8,6 +8,8 @@ from contextlib import contextmanager
 import structlog
 
 _DEFAULTS = structlog.get_config()
+# The default tracebacks print all local variables, which blocks a controller for minutes.
+_PROCESSORS = [*_DEFAULTS["processors"][:-1], structlog.dev.ConsoleRenderer(exception_formatter=structlog.dev.plain_traceback)]
 
 
 @contextmanager
@@ -26,4 +28,4 @@ def isolated() -> Iterator[None]:
 
 def _reset() -> None:
     # Not `reset_defaults()`: a thread that logs right after it would print to stdout.
-    structlog.configure(**_DEFAULTS | {"logger_factory": lambda *_: structlog.PrintLogger(sys.stderr)})
+    structlog.configure(**_DEFAULTS | {"processors": _PROCESSORS, "logger_factory": lambda *_: structlog.PrintLogger(sys.stderr)})
