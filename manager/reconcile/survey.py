@@ -17,8 +17,8 @@ from policy.plan.groups import content_digest
 from policy.plan.item_edits import selection_digests
 from policy.record_index import RecordIndex
 from policy.rollout.findings import Findings, Planned
+from policy.rollout.item_sources import ItemSources
 from policy.rollout.items import (
-    ItemSources,
     has_excuse,
     subject_of,
     with_deleted,

@@ -1,4 +1,4 @@
-"""Keeps the items of `forEach`, which any team can write, from starting or halting the rollout of all teams."""
+"""Keeps the items of `forEach`, which any team can write, from halting the rollout of all teams."""
 
 from collections import defaultdict
 from collections.abc import Collection, Container, Iterable
@@ -11,7 +11,6 @@ from apis.record import Record
 from policy.plan.item_edits import ItemDigest, ItemDigests, by_part, is_outdated
 from policy.plan.order import Plan
 from policy.plan.part_index import PartIndex
-from policy.rollout.parts import Items
 from policy.ssa.payload import Desired, digest_of
 
 MAX_DIGESTS = 2000
@@ -134,58 +133,3 @@ def _extended(excused: frozenset[str], parts: Iterable[str]) -> frozenset[str]:
             by_unit[unit] = [f"{unit}/"]
             excess -= len(entries) - 1
     return frozenset(islice(chain.from_iterable(by_unit.values()), MAX_DIGESTS))
-
-
-class ItemSources:
-    """The sources that the items of several units read.
-
-    A group's revision changes with the content of such a source, but not when an item begins or ceases to read it.
-    """
-
-    def __init__(self, stored: Items) -> None:
-        self._contents = _parse(stored.item_sources)
-        self._revisions = _parse(stored.item_revisions)
-        self._first_units: dict[str, str] = {}  # by source
-        self._changes: dict[str, dict[str, str]] = defaultdict(dict)  # by group and source
-
-    def note(self, source: str, content: str, unit: str, group: str) -> bool:
-        """An item has read a source. Returns whether the changes of that source follow the waves."""
-        name = tag(source)
-        is_shared = self._first_units.setdefault(name, unit) != unit
-        if is_shared and len(self._contents) < MAX_DIGESTS:
-            self._contents.setdefault(name, tag(content))
-        if name in self._contents and self._contents[name] != tag(content):
-            self._changes[tag(group)][name] = tag(content)
-        return name in self._contents
-
-    @property
-    def have_changed(self) -> bool:
-        """Whether a source has content that no revision covers yet."""
-        return bool(self._changes)
-
-    def conclude(self, groups: Collection[str], *, complete: bool) -> None:
-        """Compute the revisions, after all units. Only a `complete` rendering shows that a source is no longer read."""
-        present = set(map(tag, groups))
-        self._revisions = {group: revision for group, revision in self._revisions.items() if group in present}
-        for group, changes in self._changes.items():
-            self._revisions[group] = tag([self._revisions.get(group), sorted(changes.items())])
-            self._contents |= changes
-        self._changes.clear()
-        if complete:
-            self._contents = {name: content for name, content in self._contents.items() if name in self._first_units}
-
-    def revision(self, group: str) -> str:
-        """It is empty until one of the group's sources changes."""
-        return self._revisions.get(tag(group), "")
-
-    def stored(self, excused: frozenset[str]) -> Items:
-        """The value for the status."""
-        return Items(excused, _format(self._contents), _format(self._revisions))
-
-
-def _parse(entries: Iterable[str]) -> dict[str, str]:
-    return dict(entry.partition("/")[::2] for entry in entries)
-
-
-def _format(digests: dict[str, str]) -> frozenset[str]:
-    return frozenset(map("/".join, digests.items()))

@@ -80,7 +80,7 @@ class Digests:
 
 @dataclass(frozen=True, slots=True)
 class Items:
-    """Keeps the items of `forEach` from starting or halting a rollout (`policy.rollout.items`)."""
+    """Keeps the items of `forEach` from starting or halting a rollout (see `item_sources.py` and `items.py`)."""
 
     excused: frozenset[str] = frozenset()
     item_sources: frozenset[str] = frozenset()

@@ -3,7 +3,8 @@
 import pytest
 
 from apis.meta import Key
-from policy.rollout.items import MAX_DIGESTS, ItemSources, excuses, has_excuse, with_edited
+from policy.rollout.item_sources import ItemSources
+from policy.rollout.items import MAX_DIGESTS, excuses, has_excuse, with_edited
 from policy.rollout.parts import Items
 
 
