@@ -22,6 +22,8 @@ from policy.ssa.payload import Desired
 _HASHED = re.compile(r"(.+)-(?=[a-z]*\d)[a-z0-9]{8,}")
 """A name with a hash of the content, as kustomize generates it."""
 
+_Place = tuple[str, ...]
+
 
 def numbered(plan: Plan, records: RecordIndex, follows: Callable[[Record], bool] = lambda _record: False) -> Plan:
     """The plan with its number. The record of each withdrawn target gets the number, its replacement and its cause.
@@ -111,24 +113,32 @@ def with_record(decision: Decision, record: Record) -> Decision:
 def _replacements(withdrawn: Sequence[tuple[Record, Change]], wanted: Mapping[Key, Decision]) -> dict[Key, str]:
     """Match each new target to one withdrawn target of the same kind, namespace and unit.
 
+    The targets of the same item are matched first.
     Targets with a condition are excluded, because they may contain generated data.
     """
     taken = {record.key._replace(name=change.replacement) for record, change in withdrawn}
-    free = _free_targets(wanted, taken)
-
+    ordered = sorted(withdrawn, key=lambda pair: (-pair[1].number, pair[0].policy.rollout is Pace.WAVES))
     names: dict[Key, str] = {}
-    for record, change in sorted(withdrawn, key=lambda pair: (-pair[1].number, pair[0].policy.rollout is Pace.WAVES)):
-        key = record.key
-        earlier = record.key._replace(name=change.replacement)
-        hashed = _HASHED.fullmatch(record.key.name)
-        if earlier in wanted or earlier in names:
-            names[key] = names.get(earlier, earlier.name)
-        elif record.reason != Reason.CONDITION_NOT_MET:
-            place = *key[:3], record.unit
-            pools = [free.get((*place, prefix), []) for prefix in (("", hashed[1]) if hashed else ("",))]
-            if name := _take_name(record, pools):
-                names[key] = name
+    for place_of in (_place_of_item, _place) if any(record.item for record, _ in withdrawn) else (_place,):
+        free = _free_targets(wanted, taken.union(key._replace(name=name) for key, name in names.items()), place_of)
+        for record, change in (pair for pair in ordered if pair[0].key not in names):
+            earlier = record.key._replace(name=change.replacement)
+            hashed = _HASHED.fullmatch(record.key.name)
+            if earlier in wanted or earlier in names:
+                names[record.key] = names.get(earlier, earlier.name)
+            elif record.reason != Reason.CONDITION_NOT_MET:
+                pools = [free.get((*place_of(record), prefix), []) for prefix in (("", hashed[1]) if hashed else ("",))]
+                if name := _take_name(record, pools):
+                    names[record.key] = name
     return names
+
+
+def _place(target: Desired | Record) -> _Place:
+    return *target.key[:3], target.unit
+
+
+def _place_of_item(target: Desired | Record) -> _Place:
+    return *_place(target), target.item
 
 
 def _take_name(record: Record, pools: list[list[Desired | Record]]) -> str:
@@ -142,14 +152,16 @@ def _take_name(record: Record, pools: list[list[Desired | Record]]) -> str:
     return ""
 
 
-def _free_targets(wanted: Mapping[Key, Decision], taken: set[Key]) -> dict[tuple[str, ...], list[Desired | Record]]:
-    """The targets that can replace another, by kind, namespace, unit and the prefix of a hashed name."""
-    free: dict[tuple[str, ...], list[Desired | Record]] = {}
+def _free_targets(
+    wanted: Mapping[Key, Decision], taken: set[Key], place_of: Callable[[Desired | Record], _Place]
+) -> dict[_Place, list[Desired | Record]]:
+    """The targets that can replace another, by their place and the prefix of a hashed name."""
+    free: dict[_Place, list[Desired | Record]] = {}
     for key, decision in wanted.items():
         if key in taken or decision.source.policy.condition:
             continue
         before = decision.item.record
-        place = *key[:3], decision.source.unit
+        place = place_of(decision.source)
         if before is None or _counts_as_new(before):
             free.setdefault((*place, ""), []).append(decision.source)
         elif before.ok and (hashed := _HASHED.fullmatch(key.name)):

@@ -103,6 +103,14 @@ def test_a_new_target_replaces_one_target(old, new, applied, names):
     assert [each.item.record.change.replacement for each in plan.removals] == names
 
 
+def test_a_new_target_replaces_one_of_its_own_item_first():
+    old = [record(want(name), item=f"Pod solar-dev/{name}") for name in "abcd"]
+    new = [replace(want(f"new-{name}"), item=f"Pod solar-dev/{name}") for name in "xbc"]
+    items = [*map(item, new), *(item(None, live(hold()), one) for one in old)]
+    plan = numbered(Plan(OWNER, tuple(decide(one, OWNER) for one in items)), RecordIndex({one.key: one for one in old}))
+    assert [each.item.record.change.replacement for each in plan.removals] == ["new-x", "new-b", "new-c", ""]
+
+
 def test_change_is_stored_in_the_status_and_in_a_target_record():
     records = {one.key: one for one in (record(), record(MAP, change=Change(2, 1, "p", "new", ("b",), "then", "why")))}
     assert records_of(status_items(records.values())) == decode(encode("name", 1, records)) == records
