@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from apis.intent import Group, Intent, ScopeKind
 from apis.meta import Key, split_api_version
-from apis.parts import ItemSet, is_several, is_single, item_key, several
+from apis.parts import ItemSet, is_several, is_single, item_key, listed_digests, several
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.record import SHARED, Record
@@ -34,9 +34,10 @@ class FailedItems:
         self._units.setdefault(item, {SHARED}).add(unit)
         self._items.add(item)
         if id(group) not in self._groups:
-            self._groups[id(group)] = _FailedGroup(group, Mentions(group), {SHARED}, set())
+            self._groups[id(group)] = _FailedGroup(group, Mentions(group), {SHARED}, set(), set())
         self._groups[id(group)].units.add(unit)
         self._groups[id(group)].items.add(item_key(item))
+        self._groups[id(group)].digests.update(listed_digests(item))
 
     def keep(self, record: Record) -> bool:
         """Whether a failed item may want this target. A record from before an edit does not name its present item."""
@@ -58,6 +59,7 @@ class _FailedGroup(NamedTuple):
     mentions: Mentions
     units: set[str]
     items: set[Key]
+    digests: set[str]  # of the items
 
     def may_want(self, record: Record) -> bool:
         """Data stays in any doubt. Access stays only if something relates it to a failed item."""
@@ -67,6 +69,8 @@ class _FailedGroup(NamedTuple):
         if not may_reach or self.mentions(key) < least:
             return False
         if has_data(record) or not (grants_access(key) or key.kind == "Secret"):
+            return True
+        if self.mentions(key) >= Mention.PATTERN and not self.digests.isdisjoint(listed_digests(record.item)):
             return True
         return any(item.name in key.name or (record.item and item.namespace == key.namespace) for item in self.items)
 

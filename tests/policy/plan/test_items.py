@@ -75,6 +75,21 @@ def test_a_failed_item_keeps_only_what_it_may_render(name, unit, item, kept):
     assert failing(A).keep(record(want(name, unit=unit), item=item)) is kept
 
 
+@pytest.mark.parametrize(("sharer", "name", "kept"), [(A, "x-d", True), (f"{B}2", "x-d", False), (A, "dropped", False)])
+def test_a_failed_item_keeps_the_central_secret_that_it_shares(sharer, name, kept):
+    of = group(namespace="central")
+    of = replace(of, targets=(of.targets[0] | {"kind": "Secret"},))
+    shared = record(want(name, kind="Secret", namespace="central", unit="*"), item=several([sharer, B]))
+    assert failing(A, of=of).keep(shared) is kept
+
+
+@pytest.mark.parametrize(("kind", "kept"), [("Secret", True), ("ConfigMap", False)])
+def test_a_failed_item_keeps_no_shared_secret_that_its_template_has_dropped(kind, kept):
+    of = replace(group(), targets=(), template=f"kind: {kind}\nmetadata:\n  name: x-d\n  namespace: central")
+    shared = record(want("x-d", kind="Secret", namespace="central", unit="*"), item=several([A, B]))
+    assert failing(A, of=of).keep(shared) is kept
+
+
 def test_a_failed_item_keeps_an_earlier_target_in_its_central_namespace():
     failed = failing(A, of=group(namespace="central"))
     assert [failed.keep(record(want("a-d", namespace=name, unit=name))) for name in ("central", "other")] == [True, False]
