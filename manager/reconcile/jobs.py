@@ -51,6 +51,7 @@ class Jobs:
     def __init__(self, inputs: Inputs) -> None:
         self._inputs = inputs
         self._shared = _Shared(visible(inputs.parent.object))
+        self._selections: dict[str, str] = {}  # by the field path of `forEach`
         self._verdicts: dict[tuple[object, ...], tuple[object, asyncio.Future[list[bool | Problem]]]] = {}
 
     async def prepare(self, subjects: Sequence[Subject]) -> list[Prepared]:
@@ -94,14 +95,15 @@ class Jobs:
         objects = inputs.visible(found.items, status=query.status)
         verdicts = await self._where(query, found, variables | {"context": context.lists}, place)
         self._report_where(subject, query, verdicts, place)
-        selection = selection_digest(subject.group, inputs.intent.scope)
+        if place not in self._selections:
+            self._selections[place] = selection_digest(subject.group, inputs.intent.scope)
 
         async def job(manifest: Manifest, ancestors: frozenset[str], verdict: bool | Problem) -> Prepared:
             key = Ref.of(manifest).key
             own = subject._replace(item=str(key))
             if subject.owns_items_in(key.namespace):
                 is_target = key in (inputs.records or ())  # the rollout itself can then delete or relabel it
-                digest = item_digest(query, manifest, "" if is_target else selection)
+                digest = item_digest(query, manifest, "" if is_target else self._selections[place])
                 inputs.item_digests[part(own.unit.key, own.item), own.ref.path] = digest
             if isinstance(verdict, Problem):
                 return _failure(own, verdict)
