@@ -78,6 +78,12 @@ async def _with_earlier_instance(live_reader: LiveReader, parent: Parent, item: 
     return replace(item, restored=earlier_instance(found, item.record, parent, live_reader.exists, now) if found else None)
 
 
+def unresolved_shared(plan_ctx: PlanContext, intent: Intent, rendering: Rendering, records: RecordIndex) -> frozenset[Key]:
+    """The targets of several units that a failed unit or item of this rendering may still want."""
+    shared = records.of((SHARED,)) if rendering.problems else ()
+    return frozenset(key for key in shared if key in rendering.noted or not _is_known(rendering, intent, plan_ctx, records[key]))
+
+
 def _is_known(rendering: Rendering, intent: Intent, plan_ctx: PlanContext, record: Record) -> bool:
     """Whether the target is certainly no longer rendered. That is unknown after an error in its item, its unit or a Tenant."""
     if plan_ctx.tenancy.unclear and intent.scope.kind in WITH_TENANTS:

@@ -17,7 +17,7 @@ from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.interruption import Interruption
 from manager.reconcile.logs import logger
 from manager.reconcile.packed import unpacked
-from manager.reconcile.plan_context import PlanRequest
+from manager.reconcile.plan_context import PlanRequest, UnitProblem
 from manager.reconcile.planner import owner_of, plan_units, propose_nothing, with_item_changes
 from manager.reconcile.prune import Pruning, record_choices, remaining_bindings
 from manager.reconcile.revocation import open_bindings, replacements_in, revoke, unrendered_bindings
@@ -106,7 +106,8 @@ async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -
     bindings = []
     removals: list[Decision] = []
     item_digests: dict[tuple[str, str], str] = {}
-    is_complete = not (plan_ctx.tenancy.unclear or plan_ctx.tenancy.unknown)
+    problems: list[UnitProblem] = []
+    resolved = set(() if plan_ctx.tenancy.unclear or plan_ctx.tenancy.unknown else state.records.of((SHARED,)))
     for at in range(0, len(units), size):
         request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
         proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
@@ -115,18 +116,17 @@ async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -
         item_digests |= proposal.item_digests
         bindings += open_bindings(proposal)
         removals += proposal.plan.removals
-        is_complete = is_complete and not proposal.problems
+        problems += proposal.problems
+        resolved -= proposal.unresolved
 
-    # No single batch shows that a shared target is unwanted.
+    # No single batch shows that a shared target is unwanted. A concurrent reconcile may have added one that no batch has seen.
     shared = {key: state.records[key] for key in state.records.of((SHARED,)) if key not in wanted}
+    kept = [shared.pop(key) for key in sorted(shared.keys() - resolved)]
     proposal = await propose_nothing(plan_ctx, state.parent, shared, PlanRequest(ctx.clock.now()))
-    if is_complete:
-        together = proposal.plan.having((*bindings, *proposal.plan.removals))  # a replacement may have to skip its wave too
-        marked = with_item_changes(together, state.parent, intent, item_digests).decisions
-        bindings = [decision for decision in marked if decision.key not in shared]
-        removals += [decision for decision in marked if decision.key in shared]
-    else:
-        bindings += unrendered_bindings(shared.values())
+    together = proposal.plan.having((*bindings, *proposal.plan.removals))  # a replacement may have to skip its wave too
+    marked = with_item_changes(together, state.parent, intent, item_digests, problems).decisions
+    bindings = [decision for decision in marked if decision.key not in shared] + unrendered_bindings(kept)
+    removals += [decision for decision in marked if decision.key in shared]
 
     outlook = Outlook(proposal.plan.owner, plan_ctx.tenancy, bindings)
     outlook.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)

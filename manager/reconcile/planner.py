@@ -15,7 +15,7 @@ from manager.kube.interfaces import Actor, Resource
 from manager.reconcile.desired import Rendering, render
 from manager.reconcile.detours import without_detours
 from manager.reconcile.live import resource_of
-from manager.reconcile.observe import observe_records, observe_targets
+from manager.reconcile.observe import observe_records, observe_targets, unresolved_shared
 from manager.reconcile.peers import Peers
 from manager.reconcile.plan_context import PlanContext, PlanRequest, UnitProblem, frozen_units
 from manager.reconcile.predecessor import read_predecessor
@@ -31,6 +31,7 @@ from policy.plan.decide import Decision, Item, Owner, decide
 from policy.plan.deletion import blocked_by
 from policy.plan.departure import departures
 from policy.plan.gate import Open, gate
+from policy.plan.groups import CurrentGroups
 from policy.plan.hints import Finding, ScopeHints, scope_hints
 from policy.plan.item_edits import ItemDigests, selection_digests, with_item_edits
 from policy.plan.items import may_be_kept_elsewhere
@@ -69,6 +70,7 @@ class Proposal:
     rendered: Sequence[Unit] = ()
     readers: Mapping[Source, set[SourceReader]] = field(default_factory=dict)
     item_digests: Mapping[tuple[str, str], str] = field(default_factory=dict)  # `Inputs.item_digests`
+    unresolved: frozenset[Key] = frozenset()  # the targets of several units that a problem of these units keeps
 
     @property
     def wanted(self) -> frozenset[Key]:
@@ -140,6 +142,7 @@ async def plan_units(
         rendered=units,
         readers=inputs.readers,
         item_digests=inputs.item_digests,
+        unresolved=unresolved_shared(plan_ctx, intent, rendering, records),
         narrow=concerns_others(desired, records, request.units) or _prunes_for_others(plan, intent, request),
     )
 
@@ -151,7 +154,9 @@ def with_item_changes(
     if intent.rollout is None or not any(group.for_each for group in intent.groups):
         return plan
     failed = (problem.part for problem in problems if problem.item)
-    return with_item_edits(plan, digests, parent.generation, failed, selection_digests(intent))
+    return with_item_edits(
+        plan, digests, parent.generation, failed, selection_digests(intent), CurrentGroups(intent).is_immediate
+    )
 
 
 def _prunes_for_others(plan: Plan, intent: Intent, request: PlanRequest) -> bool:

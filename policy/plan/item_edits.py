@@ -1,12 +1,11 @@
 """Tells the edits of an item from those of its parent, with the digests in the records."""
 
-import re
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping
 from dataclasses import replace
 from functools import cached_property
 from typing import NamedTuple
 
-from apis.intent import Group, Intent, Query, Scope
+from apis.intent import Group, Intent, Pace, Query, Scope
 from apis.meta import Key, Manifest
 from apis.parts import is_several, is_shared_with_spec, listed_digests
 from apis.record import SHARED, Record
@@ -15,13 +14,14 @@ from policy.plan.changes import with_record
 from policy.plan.decision import Decision
 from policy.plan.order import Plan
 from policy.plan.part_index import PartIndex
+from policy.plan.queries import query_variables
 from policy.plan.subjects import loses_people
 from policy.ssa.payload import digest_of
 
 ItemDigests = Mapping[tuple[str, str], str]
 """The digest of each item, by part and group."""
 
-_SHARED_INPUT = re.compile("context|parent")
+_SHARED_INPUTS = frozenset({"context", "parent"})
 
 
 class ItemDigest(NamedTuple):
@@ -52,7 +52,7 @@ class ItemDigest(NamedTuple):
 
 def selection_digest(group: Group, scope: Scope) -> str:
     """A digest of the fields that select a group's items. It is empty if they may read something else that rolls out."""
-    if group.for_each is None or _SHARED_INPUT.search(repr(group.for_each)):
+    if group.for_each is None or query_variables(group.for_each) & _SHARED_INPUTS:
         return ""
     return digest_of([scope, group.engine, group.for_each, group.namespace_selector, group.namespace_names])[:8]
 
@@ -74,7 +74,12 @@ def recorded_digest(item: str, target: Key, payload: str, *, in_waves: bool) -> 
     """`Record.item_digest`, from the digest of the item. It is left out where no rollout needs it, to save status writes."""
     if grants_access(target):
         return str(ItemDigest.parse(item)._replace(rendering=payload[:8]))
-    return item if in_waves else ""
+    return item if in_waves or target.kind == "Secret" else ""
+
+
+def is_item_secret(record: Record) -> bool:
+    """Whether a target is a Secret of an item, and its removal ends access without a loss of data."""
+    return bool(record.item) and record.key.kind == "Secret" and not has_data(record)
 
 
 def by_part(digests: ItemDigests) -> dict[str, list[ItemDigest]]:
@@ -91,20 +96,35 @@ def is_outdated(record: Record, present: Iterable[ItemDigest]) -> bool:
 
 
 def with_item_edits(
-    plan: Plan, digests: ItemDigests, generation: int, failed: Iterable[str] = (), selections: Container[str] = ()
+    plan: Plan,
+    digests: ItemDigests,
+    generation: int,
+    failed: Iterable[str] = (),
+    selections: Container[str] = (),
+    is_immediate: Callable[[Record], bool] = lambda _record: False,
 ) -> Plan:
     """Set `skips_wave` for the targets of the items that have left, and for the access that an item may have withdrawn.
 
     The previous spec is not stored, so only the present one can end that access. `failed` has the parts that it cannot render.
+    `is_immediate` answers for the present groups.
     """
-    edits = _Edits(plan, digests, generation, PartIndex(failed), selections)
+    edits = _Edits(plan, digests, generation, PartIndex(failed), selections, is_immediate)
     return plan.having(map(edits.marked, plan.decisions))
 
 
 class _Edits:
     """Compares the records of one plan with its items. The record of several items has the digest of one of them."""
 
-    def __init__(self, plan: Plan, digests: ItemDigests, generation: int, failed: PartIndex, selections: Container[str]) -> None:
+    def __init__(
+        self,
+        plan: Plan,
+        digests: ItemDigests,
+        generation: int,
+        failed: PartIndex,
+        selections: Container[str],
+        is_immediate: Callable[[Record], bool],
+    ) -> None:
+        self._is_immediate = is_immediate
         self._selections = selections
         self._failed = failed
         self._present = by_part(digests)
@@ -124,6 +144,8 @@ class _Edits:
 
         before = ItemDigest.parse(record.item_digest)
         versions = self._versions(decision)
+        if decision.item.known and self._ends_immediate_secret(record, versions):
+            return replace(decision, skips_wave=True)
         if not versions:
             has_left = decision.item.known and self._had_selected(record)
             return replace(decision, skips_wave=has_left and not has_data(record))  # a shared source can deselect it too
@@ -132,6 +154,17 @@ class _Edits:
         kept = before if comparable and not self._may_be_deselected(record) else present
         waiting = kept._replace(rendering=self._unrendered, selection=present.selection)
         return with_record(decision, replace(record, item_digest=str(waiting)))
+
+    def _ends_immediate_secret(self, record: Record, versions: list[ItemDigest]) -> bool:
+        """Such a Secret waits only as the old name of another one. A change of its item ends that wait."""
+        is_immediate = record.policy.rollout is Pace.IMMEDIATE or self._is_immediate(record)
+        if not (is_immediate and record.item_digest and is_item_secret(record)):
+            return False
+        before = ItemDigest.parse(record.item_digest)
+        if not versions:
+            return not before.selection  # otherwise the selection shows whether the item has left
+        waits_for_others = is_several(record.item) and (bool(before.rendering) or self._may_be_deselected(record))
+        return is_outdated(record, versions) and not waits_for_others
 
     def _follows(self, decision: Decision) -> bool:
         if not self._hastened or not self._is_access(decision) or self._hastened.isdisjoint(self._parts(decision)):

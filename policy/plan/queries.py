@@ -11,12 +11,21 @@ from policy.plan.apply_condition import identifiers
 _ITEM = re.compile(r"(?<![\w.])item(?!\w)")
 _STATUS = re.compile(r"(?<![\w.])item\.\??status\b")
 _CONTEXT = re.compile(r"(?<![\w.])context\.(\w+)\b(?!\()")
+_PLAIN_TEXT = re.compile(r"(?:^|[}%]\})[\w./-]*|//")  # `//` would start a comment in CEL
 
 
 def templated_texts(query: Query) -> list[str]:
     """The strings of a query that have expressions."""
-    texts = (query.name, query.namespace, query.copy_name, str(query.selector or ""))
+    texts = [query.name, query.namespace, query.copy_name]
+    for requirement in query.selector.requirements if query.selector else ():
+        texts += [requirement.key, *requirement.values]
     return [text for text in texts if "{{" in text or "{%" in text]
+
+
+def query_variables(query: Query) -> frozenset[str]:
+    """The variables of `where` and of the templates, and some other words of these expressions."""
+    expressions = (_PLAIN_TEXT.sub(" ", text) for text in templated_texts(query))
+    return identifiers(query.where).union(*map(identifiers, expressions))
 
 
 def depends_on_item(query: Query) -> bool:

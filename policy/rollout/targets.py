@@ -9,11 +9,11 @@ from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import SHARED, Change, Record
 from apis.seen import MISSING_TARGET
-from policy.kube.contents import grants_access, has_data
+from policy.kube.contents import grants_access
 from policy.plan.changes import is_replaced, withdrawal
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
 from policy.plan.groups import CurrentGroups
-from policy.plan.item_edits import ItemDigest
+from policy.plan.item_edits import ItemDigest, is_item_secret
 from policy.plan.records import attributed, first_record
 from policy.record_index import RecordIndex
 from policy.rollout.advance import Unready
@@ -154,8 +154,7 @@ class Waiting:
         tenant_has_left = bool(record.tenant) and record.tenant not in self.tenants
         if tenant_has_left:
             return False
-        is_withdrawn_secret = bool(record.item) and record.key.kind == "Secret" and not has_data(record)
-        is_access = grants_access(record.key) or (skips_wave and is_withdrawn_secret)
+        is_access = grants_access(record.key) or (skips_wave and is_item_secret(record))
         if is_replaced(record) and not is_access and self._is_immediate(record):
             return True  # the targets that wait for their wave may still use the old name
         if skips_wave or self.current_groups.is_immediate(record):
@@ -163,7 +162,7 @@ class Waiting:
         if is_withdrawn_in_waves(record):
             return True
 
-        renamed = Slot.of(record) in self.creates and not (grants_access(record.key) or is_withdrawn_secret)
+        renamed = Slot.of(record) in self.creates and not (grants_access(record.key) or is_item_secret(record))
         return renamed and record.policy.rollout is Pace.WAVES
 
 

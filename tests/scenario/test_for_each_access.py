@@ -309,6 +309,55 @@ def test_the_immediate_target_of_a_replaced_item_stays_until_the_wave_unless_it_
     assert stage.read(config_map("v1-d", None, b))["data"] == {"v": "1"}
 
 
+def with_immediate_secret(stage, spaces, version, prefix=""):
+    """Each item gets a Secret at once, and each namespace gets a ConfigMap with its wave."""
+    secrets = each(stage, ref("v1", "Secret", prefix + "{{ item.data.v }}")) | {"policy": {"rollout": "Immediate"}}
+    workload = {"targets": [config_map("user", {"v": version})]}
+    return [one | {"namespaceNames": {"include": spaces}} for one in (secrets, workload)]
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("prefix", ["", "new-"], ids=["same names", "renamed by the rollout"])
+def test_an_immediate_secret_stays_for_waiting_workloads_only_while_its_item_is_unchanged(stage, prefix):
+    _, b = spaces = [stage.namespace(name) for name in "ab"]
+    deleted, edited, _ = (item(stage, name, b, v=name) for name in ("deleted", "edited", "kept"))
+    manager = stage.manager()
+    stage.ready(parent := stage.global_resource("p", *with_immediate_secret(stage, spaces, "1"), scope="AllNamespaces"))
+    stage.edit(parent, resources=with_immediate_secret(stage, spaces, "2", prefix), rollout=SLOWLY)
+    eventually(lambda: stage.read(parent)["status"].get("rollout", {}).get("waitingFor") == "Interval")
+
+    manager.stop()
+    stage.delete(deleted)
+    change(stage, edited, v="other")
+    item(stage, "added", b, v="added")
+    manager.start()
+    for name in ("deleted", "edited", f"{prefix}deleted", f"{prefix}edited"):
+        stage.gone(ref("v1", "Secret", name, b))
+    stage.delete(config_map("added", None, b))
+    stage.delete(edited)
+    stage.gone(ref("v1", "Secret", f"{prefix}added", b))
+    manager.idle()
+    assert stage.read(ref("v1", "Secret", "kept", b))
+    assert rollout(stage, parent)["pending"] == [b]
+
+
+def test_a_blocked_parent_ends_a_shared_binding_beside_the_failed_item_of_another_team(stage):
+    spaces = [stage.namespace(name) for name in "abcd"]
+    broken, *deleted = (item(stage, "x", space, v=v) for space, v in zip(spaces, ("ann", "ann", "bob", "bob"), strict=True))
+    central = binding("{{ item.data.v }}") | {"metadata": {"name": "{{ item.data.v }}", "namespace": stage.home}}
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, each(stage, central), *spaces))
+    stage.edit(parent, dependsOn=[{"name": "missing"}])
+    fails_with(stage, parent, "missing")
+
+    change(stage, broken, v=None, other="1")
+    for source in deleted:
+        stage.delete(source)
+    stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "bob", stage.home))
+    manager.idle()
+    assert users(stage, "ann", stage.home) == ["ann"]
+
+
 def test_a_binding_that_skips_its_wave_still_does_after_a_conflict(stage):
     _, b = spaces = [stage.namespace(name) for name in "ab"]
     _, deleted = (item(stage, "x", space) for space in spaces)

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Engine, Group, NameFilter, Query, Scope, ScopeKind
+from apis.intent import Engine, Group, NameFilter, Pace, Query, Scope, ScopeKind
 from apis.parts import MAX_LISTED, several
 from apis.reasons import Reason
 from apis.record import SHARED
@@ -65,6 +65,32 @@ def test_any_edit_counts_if_the_waiting_change_withdraws_a_person(people, skips)
 def test_data_waits_for_its_wave_after_its_item_has_left(kind, skips):
     stored = record(want(kind=kind), item=ITEM, item_digest="f/1/@7")
     assert planned(None, Decision(Item(stored.key, None, None, stored), Verb.REMOVE, Reason.DELETING))[0].skips_wave is skips
+
+
+@pytest.mark.parametrize("immediate", ["record", "group"])
+@pytest.mark.parametrize(
+    ("fields", "present", "known", "skips"),
+    [
+        pytest.param({}, "f/1", True, False, id="renamed by the spec"),
+        pytest.param({}, "f/2", True, True, id="the item is edited"),
+        pytest.param({}, None, True, True, id="the item is missing"),
+        pytest.param({"item_digest": "f/1//t"}, None, True, False, id="deselected by the spec"),
+        pytest.param({"item_digest": "f/1/@7"}, "f/2", True, True, id="renamed by the spec, and then edited"),
+        pytest.param({"item": several(TWO), "item_digest": "f/1//s"}, "f/2", True, True, id="withdrawn by several items"),
+        pytest.param({"item": several(TWO), "item_digest": "f/1/@7"}, "f/2", True, False, id="another item may use it"),
+        pytest.param({"item": several(TWO), "item_digest": "f/1//t"}, "f/2", True, False, id="one of several is deselected"),
+        pytest.param({}, "f/2", False, False, id="the item fails"),
+        pytest.param({"generated": True}, None, True, False, id="data"),
+        pytest.param({"item_digest": ""}, None, True, False, id="an item that all namespaces read"),
+    ],
+)
+def test_an_immediate_secret_ends_with_a_change_of_its_item(fields, present, known, skips, immediate):
+    stored = record(want(kind="Secret"), **{"item": ITEM, "item_digest": "f/1"} | fields)
+    if immediate == "record":
+        stored = replace(stored, policy=replace(stored.policy, rollout=Pace.IMMEDIATE))
+    plan = Plan(OWNER, (Decision(Item(stored.key, None, None, stored, known=known), Verb.REMOVE, Reason.DELETING),))
+    marked = with_item_edits(plan, {(PART, "g"): present} if present else {}, 7, (), {"s"}, lambda _: immediate == "group")
+    assert marked.decisions[0].skips_wave is skips
 
 
 def test_a_failed_query_does_not_count_as_a_deleted_item():
@@ -185,9 +211,32 @@ def test_only_the_fields_that_select_items_change_the_selection(edit, is_same):
     assert (selection_digest(group, SCOPE) == selection_digest(replace(group, **edit), SCOPE)) is is_same
 
 
-@pytest.mark.parametrize("fields", [{"where": "size(context.allowed) > 0"}, {"name": "{{ parent.metadata.labels.a }}"}])
+@pytest.mark.parametrize(
+    "fields",
+    [
+        {"where": "size(context.allowed) > 0"},
+        {"name": "{{ parent.metadata.labels.a }}"},
+        {"name": "a.{{ 4 // 2 }}.{{parent.metadata.name}}"},
+        {"namespace": "{%- if parent.metadata.labels.a %}a{% endif %}"},
+        {"selector": Selector((Requirement("a", "In", ("{{ parent['metadata'].name }}",)),))},
+    ],
+)
 def test_a_query_that_reads_shared_inputs_has_no_selection(fields):
     assert selection_digest(Group("g", for_each=Query("", "v1", "Secret", **fields)), SCOPE) == ""
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [
+        {"selector": Selector((Requirement("parent-org", "In", ("context",)),))},
+        {"selector": Selector((Requirement("parent", "In", ("{{ tenant.name }}-context",)),))},
+        {"name": "parent-{{ namespace.metadata.labels['context'] }}"},
+        {"name": "{{ namespace.metadata.labels.parent }}"},
+        {"where": "item.spec.parent == 'context' && has(item.spec.parentRefs)"},
+    ],
+)
+def test_a_query_that_only_contains_the_names_of_shared_inputs_has_a_selection(fields):
+    assert selection_digest(Group("g", for_each=Query("", "v1", "Secret", **fields)), SCOPE)
 
 
 def test_an_item_of_another_kind_does_not_keep_the_role_of_too_many_items_to_list():
