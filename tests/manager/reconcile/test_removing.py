@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from apis.intent import WriteOptions
-from apis.meta import LISTS_PREFIX, PARENT_PREFIX
+from apis.meta import ADDED_PREFIX, LISTS_PREFIX, ORPHANED, PARENT_PREFIX
 from apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Rejected, Stale
 from apis.reasons import Reason
 from apis.record import Change
@@ -18,7 +18,7 @@ from policy.plan.decide import Decision, Verb
 from policy.ssa.ownership import observe
 from policy.ssa.payload import payload
 from tests.support.build import INSTANCE, ME, OTHER, OWNER, hold, item, parent, record, want
-from tests.support.pruning import ACCOUNT, CONTROLLER, MAP, NOW, TERMINATING, Scene
+from tests.support.pruning import ACCOUNT, CONTROLLER, ENDED, MAP, NOW, TERMINATING, Scene, permit
 
 VERBS = {remove: Verb.REMOVE, release: Verb.RELEASE, orphan: Verb.ORPHAN}
 TITLED = replace(OWNER, title="GlobalTenantResource//baseline")
@@ -221,3 +221,69 @@ async def test_recreate_deletes_data_only_after_its_own_confirmation(scene, chan
 
 async def test_a_stateful_set_that_keeps_its_claims_is_recreated_without_a_confirmation(scene):
     assert await recreate(scene, want(kind="StatefulSet", api="apps/v1", recreate=True))
+
+
+@pytest.mark.parametrize("action", [orphan, release])
+async def test_the_label_of_an_orphan_is_added_to_its_other_labels(scene, action):
+    planned = scene.add_target(MAP, parent())
+    planned["metadata"]["labels"]["team"] = "solar"
+    decision = Decision(item(None, observe(planned), record()), VERBS[action], Reason.NOT_WANTED, labels_orphan=True)
+    await action(ExecuteOptions(scene.cluster, lambda: NOW), OWNER, decision)
+    metadata = scene.read(MAP)["metadata"]
+    assert metadata["labels"].items() >= {ORPHANED: "true", "team": "solar"}.items()
+    if action is orphan:
+        assert f"{PARENT_PREFIX}{ME}" not in metadata["labels"]
+    else:
+        assert "f:team" in str(metadata["managedFields"])
+
+
+@pytest.mark.parametrize(
+    ("owner", "kept"), [(OWNER, [ME, "user"]), (replace(OWNER, manager=f"copyhold.dev/example.com/app/{ME}"), ["user"])]
+)
+async def test_an_orphan_loses_the_references_to_deletable_targets_and_to_its_library_owner(scene, owner, kept):
+    references = [{"apiVersion": "example.com/v1", "kind": "App", "uid": uid} for uid in ("first", ME, "user", "last")]
+    planned = scene.add_target(MAP, parent(), ownerReferences=references)
+    decision = Decision(
+        item(None, observe(planned), record()), Verb.ORPHAN, Reason.NOT_WANTED, former_owners=frozenset({"first", "last"})
+    )
+    await orphan(ExecuteOptions(scene.cluster, lambda: NOW), owner, decision)
+    assert [reference["uid"] for reference in scene.read(MAP)["metadata"]["ownerReferences"]] == kept
+
+
+@pytest.mark.parametrize(
+    ("target", "labelled", "recorded", "inherits"),
+    [(MAP, True, True, True), (MAP, True, False, False), (MAP, False, True, False), (want(until=ENDED), True, True, False)],
+)
+async def test_a_release_leaves_permanent_content_to_a_parent_that_has_recorded_its_creation(
+    scene, target, labelled, recorded, inherits
+):
+    other = parent("other", uid=OTHER)
+    planned = scene.add_target(MAP, parent(), other)
+    planned["metadata"]["managedFields"][0]["fieldsV1"]["f:data"] = {"f:a": {}}
+    if recorded:
+        scene.created.add((OTHER, MAP.key))
+    shared = item(None, observe(planned), record(target), held=(hold(OTHER, "created" if labelled else "adopted"),))
+    options = ExecuteOptions(scene.cluster, lambda: NOW, created_by=scene.plan_ctx.created_by)
+    await release(options, OWNER, Decision(shared, Verb.RELEASE, Reason.HELD_BY_ANOTHER))
+    fields = {entry["manager"]: entry["fieldsV1"] for entry in scene.read(MAP)["metadata"]["managedFields"]}
+    assert ("f:data" in fields[other.manager]) is inherits
+
+
+def restored(scene):
+    """A target without managedFields, to which a permit has added the key `debug`."""
+    target = want(body={"data": {"a": "1", "debug": "on"}}, until=ENDED)
+    target.manifest["metadata"]["annotations"] = {f"{ADDED_PREFIX}{ME}": '{"v1":[["data","debug"]]}'}
+    return scene.add_target(target, permit(ME), created=False, managedFields=[])
+
+
+async def test_a_restored_target_loses_the_fields_of_its_permit_in_one_patch(scene):
+    outcome = await perform(scene, release, restored(scene), reason=Reason.RESTORED)
+    assert (outcome.record, outcome.wrote, scene.cluster.sent) == (None, True, [("patch", ACCOUNT, ME)])
+    assert scene.read(MAP)["data"] == {"a": "1"}
+
+
+async def test_a_refused_release_of_a_restored_target_does_not_quote_its_content(scene):
+    scene.cluster.problems["patch"] = Invalid(Reason.INVALID, "s3cret is invalid")
+    with pytest.raises(Blocked, match="copyhold release") as raised:
+        await perform(scene, release, restored(scene), reason=Reason.RESTORED)
+    assert "s3cret" not in str(raised.value)

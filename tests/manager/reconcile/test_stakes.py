@@ -5,7 +5,8 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from apis.meta import ORPHANED
+from apis.meta import ORPHANED, PARENT_PREFIX
+from apis.problems import Unavailable
 from apis.reasons import Reason
 from manager.controller.cache import Cache
 from manager.controller.current_tenancy import current_tenancy
@@ -15,20 +16,25 @@ from manager.reconcile.actions.removing import orphan
 from manager.reconcile.contents import OtherContents
 from manager.reconcile.live import resource_of
 from manager.reconcile.prune import poll_removals, prune, prune_all
-from manager.reconcile.stakes import protect_data
+from manager.reconcile.stakes import FEW_BINDINGS, protect_data, read_subjects, with_stakes
 from policy.plan.confirmations import confirm, is_confirmed
 from policy.plan.containers import Stay
 from policy.plan.decide import Decision, Verb
 from policy.plan.order import Plan
+from policy.plan.removal import Facts
+from policy.plan.subjects import Person
+from policy.record_index import RecordIndex
 from policy.ssa.ownership import observe
-from policy.tenancy import TenantSource
-from tests.support.build import OTHER, OWNER, hold, item, live, parent, record, want
+from policy.tenancy import TenantSource, tenancy
+from tests.support.build import OTHER, OWNER, hold, item, live, parent, record
 from tests.support.objects import Objects
-from tests.support.pruning import CONTROLLER, MAP, NOW, Scene, save_nothing
+from tests.support.pruning import BINDING, CONTROLLER, MAP, NOW, Scene, save_nothing
+from tests.support.removals import CRD, DATABASE, SPACE, Read, RemovalScene, binding
 
-SPACE = want("solar-dev", kind="Namespace", namespace="")
-DATABASE = want("orders", kind="Database", api="example.com/v1")
-CRD = want("databases.example.com", kind="CustomResourceDefinition", namespace="", api="apiextensions.k8s.io/v1")
+
+@pytest.fixture
+def scene(monkeypatch):
+    return RemovalScene(monkeypatch)
 
 
 async def test_the_parents_that_reach_a_namespace_are_asked_for_its_contents():
@@ -147,3 +153,111 @@ async def test_an_orphan_is_labelled_if_another_parent_has_created_its_crd(creat
     scene.add_target(CRD, parent("other", uid=OTHER), created=created)
     scene.cluster.forbid(CONTROLLER)  # the ServiceAccount must read the CRD
     assert (await protected_removal(scene.plan_ctx, Verb.ORPHAN)).labels_orphan is created
+
+
+@pytest.mark.parametrize("forbidden", [[], [CONTROLLER]])
+async def test_access_is_at_stake_only_in_a_removed_binding_that_has_only_people(scene, forbidden):
+    replaced, deleted = binding("replaced", "bob"), binding("deleted", "bob")
+    orphaned = orphaning(binding("orphaned", "bob"))
+    plan = scene.removal(BINDING, binding("mixed", "bob", accounts=["app"]), orphaned, replaced, deleted, MAP)
+    scene.add_target(replaced, uid="u2")
+    del scene.cluster.stored["rolebindings", "solar-dev", "deleted"]
+    scene.cluster.forbid(*forbidden)
+    facts = await with_stakes(scene.plan_ctx, plan, Facts(parent(), RecordIndex({}), NOW))
+    assert facts.people == {BINDING.key: {Person("User", "alice")}}
+
+
+@pytest.mark.parametrize(
+    ("count", "forbidden", "listed"),
+    [(FEW_BINDINGS, CONTROLLER, False), (FEW_BINDINGS + 1, CONTROLLER, True), (FEW_BINDINGS + 1, "list", False)],
+)
+async def test_many_bindings_are_read_with_one_list_if_that_is_allowed(scene, count, forbidden, listed):
+    targets = [binding(f"team-{number}", "alice") for number in range(count)]
+    scene.add_target(binding("wanted", "bob"), parent())
+    scene.cluster.forbid(forbidden)
+    subjects = await read_subjects(scene.cluster, OWNER, scene.removal(*targets).decisions)
+    assert {key: found.people for key, found in subjects.items()} == {target.key: {Person("User", "alice")} for target in targets}
+    by_name = {Read("RoleBinding", "solar-dev", target.key.name) for target in targets}
+    assert set(scene.cluster.reads) == ({Read("RoleBinding", labels=f"{PARENT_PREFIX}{OWNER.parent}")} if listed else by_name)
+
+
+async def test_an_adopted_binding_grants_nothing_to_the_people_of_another_client(scene):
+    scene.add_target(BINDING, parent(), created=False)
+    unobserved = Decision(item(None, None, record(BINDING, created=False)), Verb.RELEASE, Reason.NOT_WANTED)
+    assert not (await read_subjects(scene.cluster, OWNER, [unobserved]))[BINDING.key].people
+
+
+async def test_data_may_return_with_its_tenant_but_not_after_its_namespace_has_left(scene):
+    plan = Plan(replace(OWNER, blocks_namespace=True), ())
+    facts = await with_stakes(scene.plan_ctx, plan, Facts(parent(), RecordIndex({}), NOW))
+    assert facts.may_return(record(DATABASE, tenant="deleted"))
+    assert not facts.may_return(record(DATABASE, basis="source"))
+    assert facts.blocks_namespace
+
+
+async def protected(scene, removed, staying=(), leaving=()):
+    """The decision about the first removed target."""
+    records = {target.key: record(target) for target in (*removed, *staying)}
+    unwanted = {target.key for target in (*removed, *leaving)}
+    plan = await protect_data(scene.plan_ctx, parent(), scene.removal(*removed), records, unwanted, NOW)
+    return next(decision for decision in plan.decisions if decision.key == removed[0].key)
+
+
+def orphaning(target):
+    return replace(target, policy=record().orphaning().policy)
+
+
+@pytest.mark.parametrize("container", [SPACE, CRD])
+async def test_a_container_is_deleted_together_with_its_targets(scene, container):
+    assert (await protected(scene, [container, DATABASE])).verb == Verb.REMOVE
+
+
+@pytest.mark.parametrize("container", [SPACE, CRD])
+@pytest.mark.parametrize(
+    ("content", "leaving", "reason"),
+    [
+        (DATABASE, [], Reason.CONFIRMATION_PENDING),
+        (DATABASE, [DATABASE], Reason.CONTENTS_PENDING),
+        (orphaning(DATABASE), [], Reason.CONTAINS_ORPHAN),
+    ],
+)
+async def test_a_target_that_stays_keeps_its_container_without_a_search(scene, container, content, leaving, reason):
+    decision = await protected(scene, [container], [content], leaving)
+    assert decision.reason == reason
+    assert str(DATABASE.key) in decision.message
+    assert all(read.name for read in scene.cluster.reads if read.kind == "Database")
+
+
+async def test_a_namespace_is_orphaned_if_its_service_account_finds_an_orphan_in_it(scene):
+    scene.add_target(DATABASE, labels={ORPHANED: "true"})
+    scene.cluster.forbid(f"Database {CONTROLLER}")
+    assert (await protected(scene, [SPACE])).verb == Verb.ORPHAN
+
+
+@pytest.mark.parametrize("kind", ["GlobalTenantResource", "Database"])
+async def test_a_namespace_waits_while_its_contents_cannot_be_checked(scene, kind):
+    scene.cluster.problems[kind] = Unavailable("no response")
+    decision = await protected(scene, [SPACE])
+    assert (decision.reason, decision.writes) == (Reason.CONTENTS_PENDING, False)
+    assert "no response" in decision.message
+
+
+@pytest.mark.parametrize("problems", [{}, {"Database": Unavailable("no response")}])
+async def test_the_search_of_another_container_does_not_end_the_wait_of_a_namespace(scene, problems):
+    scene.cluster.problems |= problems
+    assert (await protected(scene, [SPACE, CRD], [MAP])).reason == Reason.CONFIRMATION_PENDING
+
+
+@pytest.mark.parametrize(
+    ("removed", "staying", "labelled"),
+    [
+        pytest.param([orphaning(MAP)], [SPACE], True, id="may be deleted"),
+        pytest.param([orphaning(MAP)], [orphaning(SPACE)], False, id="never deleted"),
+        pytest.param([orphaning(MAP), SPACE], [], False, id="orphaned too"),
+        pytest.param([orphaning(BINDING)], [SPACE], False, id="no data"),
+        pytest.param([MAP], [SPACE], False, id="no orphan"),
+    ],
+)
+async def test_an_orphan_is_labelled_only_if_its_namespace_may_be_deleted_later(scene, removed, staying, labelled):
+    scene.configure(tenancy=tenancy([], [scene.add_target(SPACE, parent())]))
+    assert (await protected(scene, removed, staying)).labels_orphan is labelled

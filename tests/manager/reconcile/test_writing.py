@@ -1,0 +1,78 @@
+"""What follows a rejected apply: the ownership of leftover fields, and the guards and quotas of `recreate`."""
+
+from dataclasses import replace
+
+import pytest
+
+from apis.problems import Invalid, QuotaExceeded, Rejected
+from apis.reasons import Reason
+from manager.kube.resources import QUOTAS
+from manager.reconcile.writing import RecreateGuard, _resolve_rejection
+from policy.plan.decide import Decision, Verb
+from policy.ssa.ownership import observe
+from tests.support.build import ME, OWNER, item, parent, record, want
+from tests.support.pruning import ACCOUNT, CONTROLLER, MAP
+from tests.support.removals import RemovalScene
+
+TITLED = replace(OWNER, title="GlobalTenantResource//baseline")
+IMMUTABLE = Rejected("immutable", frozenset({"spec"}), immutable=True)
+
+
+@pytest.fixture
+def scene(monkeypatch):
+    return RemovalScene(monkeypatch)
+
+
+async def resolve(scene, old, new, problem=IMMUTABLE, **guard):
+    target = item(new, observe(scene.add_target(old, parent())), record(old))
+    decision = Decision(target, Verb.APPLY, Reason.CHANGED, created=True)
+    return await _resolve_rejection(scene.cluster, TITLED, decision, problem, RecreateGuard(**guard))
+
+
+async def test_the_parent_takes_a_rejected_default_so_that_its_next_apply_removes_it(scene):
+    old = want(kind="Deployment", api="apps/v1", body={"spec": {"strategy": {"rollingUpdate": {"maxSurge": 1}}}})
+    new = want(kind="Deployment", api="apps/v1", body={"spec": {"strategy": {"type": "Recreate"}}}, recreate=True)
+    again = await resolve(scene, old, new, Rejected("forbidden", frozenset({"spec.strategy.rollingUpdate"})))
+    metadata = scene.read(old)["metadata"]
+    [entry] = metadata["managedFields"]
+    assert (entry["manager"], entry["fieldsV1"]["f:spec"]) == (OWNER.manager, {"f:strategy": {"f:rollingUpdate": {}}})
+    assert (again.verb, again.item.live.version) == (Verb.APPLY, metadata["resourceVersion"])
+    assert scene.cluster.sent == [("patch", ACCOUNT, ME)]
+
+
+async def test_a_target_that_its_guard_protects_is_not_recreated(scene):
+    async def refuse(owner, decision):
+        raise Invalid(Reason.RECREATE_BLOCKED, f"{decision.key} of {owner.parent} owns data")
+
+    with pytest.raises(Invalid, match=f"settings of {ME} owns data"):
+        await resolve(scene, MAP, want(recreate=True), check=refuse)
+    assert scene.cluster.sent == []
+
+
+async def test_the_flag_confirm_data_deletion_also_protects_a_stateful_set_that_keeps_its_claims(scene):
+    target = want(kind="StatefulSet", api="apps/v1", recreate=True)
+    with pytest.raises(Invalid, match="needs a confirmation"):
+        await resolve(scene, target, target, confirms_data=True)
+    assert scene.read(target)
+
+
+def add_quota(scene, namespace, used):
+    """Add a quota of one ConfigMap. The dry run reports only another quota, which the old object fills."""
+    status = {"hard": {"count/configmaps": "1"}, "used": {"count/configmaps": used}}
+    scene.cluster.put(QUOTAS, {"metadata": {"name": "second", "namespace": namespace}, "status": status})
+    scene.cluster.problems["dry run"] = QuotaExceeded("first", {"configmaps": ("1", "1", "1")})
+    scene.cluster.forbid(CONTROLLER)
+
+
+async def test_a_target_is_not_recreated_if_a_second_quota_would_refuse_the_new_object(scene):
+    add_quota(scene, "solar-dev", used="2")
+    with pytest.raises(QuotaExceeded, match="count/configmaps of ResourceQuota second"):
+        await resolve(scene, MAP, want(recreate=True))
+    assert scene.read(MAP)
+
+
+@pytest.mark.parametrize(("namespace", "used"), [("solar-dev", "1"), ("lunar-dev", "2")])
+async def test_a_target_is_recreated_if_the_new_object_fits_the_quotas_of_its_namespace(scene, namespace, used):
+    add_quota(scene, namespace, used)
+    assert (await resolve(scene, MAP, want(recreate=True))).verb == Verb.CREATE
+    assert scene.read(MAP) is None
