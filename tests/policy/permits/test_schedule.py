@@ -11,7 +11,7 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.kube.timestamps import LATEST, format_time, parse_time
 from policy.permits.lifecycle import expire, fail
-from policy.permits.schedule import Action, Due, due, ending, seconds_left, standby_delay
+from policy.permits.schedule import Action, Due, due, ending, is_old_denial, kept_until, seconds_left, standby_delay
 from policy.permits.snapshot import Snapshot
 from tests.policy.permits.build import MADE, NOW, TOM, active, approved, at, begun, in_phase, permit, requested, rules, snapshot
 
@@ -212,3 +212,47 @@ def test_a_standby_replica_waits_for_the_end(until: str, seconds: float | None) 
 def test_a_standby_replica_retries_quickly_at_first_and_then_once_a_minute() -> None:
     """A permit whose target cannot be deleted may be overdue for days."""
     assert [standby_delay(attempts) for attempts in (0, 1, 2, 3, 7, 10_000)] == [1.5, 1.0, 2.0, 4.0, 60.0, 60.0]
+
+
+def denial(message: str = "request was denied by sue", **status: Any) -> Manifest:
+    """The status of a denial as release 0.1.0 wrote it."""
+    return {"phase": "Denied", "conditions": [{"type": "Ready", "status": "False", "message": message}]} | status
+
+
+@pytest.mark.parametrize(
+    ("found", "old"),
+    [
+        (permit(denial()), True),
+        (permit(denial("denied by sue")), False),
+        (permit(denial(conditions=[])), False),
+        (permit(denial(phase="Expired")), False),
+        (permit(denial(keepUntil=format_time(NOW))), False),
+        (permit(denial()) | {"spec": {"requester": {"seal": {"time": format_time(MADE)}}}}, False),
+        (permit(denial()) | {"spec": {}}, False),
+    ],
+)
+def test_a_denial_of_the_first_release_is_recognised_by_its_message_and_its_signature(found: Manifest, old: bool) -> None:
+    assert is_old_denial(found) is old
+
+
+def test_a_denial_of_the_first_release_is_kept_without_targets_until_a_user_deletes_it() -> None:
+    assert due(permit(denial()), at(hours=9999)) == Due(Action.RETAIN)
+    assert due(permit(denial(processedItems=[ITEM])), NOW) == Due(Action.TAKE_BACK)
+    assert due(permit(denial(), deletionTimestamp=format_time(NOW)), NOW) == Due(Action.DELETE)
+
+
+@pytest.mark.parametrize(
+    ("phase", "reason"), [(Phase.CREATED, "Withdrawn"), (Phase.REQUESTED, "Withdrawn"), (Phase.ACTIVE, "Deleted")]
+)
+def test_a_deletion_before_the_decision_counts_as_a_withdrawal(phase: Phase, reason: str) -> None:
+    assert due(permit(in_phase(phase), deletionTimestamp=format_time(NOW)), NOW) == Due(Action.EXPIRE, None, reason)
+
+
+def test_the_default_retention_counts_from_the_denial_and_does_not_delay_a_deletion() -> None:
+    status = denial("denied", request={}, transitions=[{"timestamp": format_time(at(minute))} for minute in range(3)])
+    assert kept_until(status) == at(2, hours=24)
+    assert due(permit(status, deletionTimestamp=format_time(NOW)), NOW) == Due(Action.DELETE)
+
+
+def test_access_has_priority_exactly_at_its_end() -> None:
+    assert ending(permit(active() | {"processedItems": [ITEM]}), at(35))

@@ -8,7 +8,7 @@ import pytest
 from apis.meta import RBAC
 from apis.reasons import Reason
 from apis.record import Change
-from policy.plan.access import AccessRule, Unfinished
+from policy.plan.access import AccessRule, Unfinished, Verdict, is_unapplied
 from policy.plan.decide import decide
 from policy.plan.removal import Facts
 from policy.plan.subjects import Person, Replacements, Subjects, names_in, removable_by_controller, subjects_of
@@ -126,3 +126,72 @@ def test_the_controller_removes_unrecorded_people_only_from_a_created_and_unedit
     if edited:
         found["metadata"]["managedFields"].append(entry("kubectl-edit", {"f:subjects": {}}, operation="Update"))
     assert removable_by_controller(found, replace(OLD, created=created), frozenset({ALICE}), OWNER) == removable
+
+
+@pytest.mark.parametrize(
+    ("desired", "recorded", "if_met", "if_unmet"),
+    [
+        pytest.param(None, OLD, False, False, id="not rendered"),
+        pytest.param(binding(), OLD, False, False, id="unchanged"),
+        pytest.param(binding(BOB), OLD, True, True, id="changed"),
+        pytest.param(binding(), None, True, False, id="new"),
+        pytest.param(binding(), replace(OLD, uid=""), True, False, id="not created"),
+        pytest.param(binding(BOB), replace(OLD, uid=""), True, False, id="changed, but not created"),
+    ],
+)
+def test_with_a_false_condition_only_an_existing_binding_counts_as_unapplied(desired, recorded, if_met, if_unmet):
+    assert [is_unapplied(decision(desired, recorded, condition=met)) for met in (True, False)] == [if_met, if_unmet]
+
+
+@pytest.mark.parametrize(
+    ("people", "condition", "taken", "ending"),
+    [
+        (ALICE.digest, True, False, {ALICE, BOB}),
+        (ALICE.digest, True, True, {ALICE}),
+        (ALICE.digest, False, False, {ALICE}),
+        (ALICE.digest, False, True, {ALICE}),
+        ("", False, True, set()),
+    ],
+)
+def test_people_that_a_user_may_have_added_keep_their_access(people, condition, taken, ending):
+    recorded = replace(OLD, people=people)
+    unfinished = Unfinished(decision(binding(), recorded, condition=condition), Reason.WAITING)
+    assert rule(recorded).judge(unfinished, Subjects(frozenset({ALICE, BOB}), taken=taken)) == Verdict(ending)
+
+
+@pytest.mark.parametrize(
+    ("decided", "taken", "reason", "remedy"),
+    [
+        (decision(binding(), condition=False), False, Reason.CONDITION_NOT_MET, "a group without a condition"),
+        (decision(binding(force=True), condition=False), True, Reason.CONDITION_NOT_MET, "a group without a condition"),
+        (decision(binding()), True, Reason.FIELD_TAKEN, "policy.force: true"),
+        (decision(), False, Reason.CORDONED, "spec.cordoned: false"),
+        (decision(), False, Reason.HANDOVER_PENDING, "30 s"),
+        (decision(), False, Reason.REPLACEMENT_PENDING, "remove that binding"),
+    ],
+)
+def test_access_that_remains_is_reported_with_its_reason_and_its_remedy(decided, taken, reason, remedy):
+    replacing = rule(replacements=Replacements([binding(ALICE, name="new")]))
+    ending, waiting = replacing.judge(Unfinished(decided, reason), Subjects(frozenset({ALICE}), taken=taken))
+    assert (ending, waiting.people, waiting.reason) == (set(), {ALICE}, reason)
+    assert remedy in waiting.message
+
+
+@pytest.mark.parametrize("change", [None, Change(5)])
+def test_access_does_not_wait_for_a_handover_without_a_start_time(change):
+    unfinished = Unfinished(decision(), Reason.HANDOVER_PENDING)
+    assert rule(replace(OLD, change=change)).judge(unfinished, Subjects(frozenset({ALICE}))) == Verdict({ALICE})
+
+
+def test_a_parent_that_cannot_render_reports_only_the_people_that_its_spec_does_not_name():
+    broken = rule(parent=parent(spec={"resources": [{"template": "subjects: [{name: bob}] {{"}]}))
+    ending, waiting = broken.judge(Unfinished(decision(known=False), Reason.UNRESOLVED), Subjects(frozenset({ALICE, BOB})))
+    assert (ending, waiting.people) == (set(), {ALICE})
+
+
+def test_a_refused_change_of_the_role_does_not_keep_withdrawn_people():
+    refused = Unfinished(decision(binding(BOB)), Reason.INVALID)
+    ending, waiting = rule().judge(refused, Subjects(frozenset({ALICE, BOB}), role="admin"))
+    assert (ending, waiting.people, waiting.reason) == ({ALICE}, {BOB}, Reason.INVALID)
+    assert "previous role" in waiting.message
+    assert rule().judge(refused, Subjects(frozenset({ALICE}), role="admin")) == Verdict({ALICE})

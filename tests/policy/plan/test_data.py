@@ -15,7 +15,7 @@ from policy.plan.decide import Verb, decide
 from policy.plan.order import Plan
 from policy.plan.prune_budget import Pruned, limit
 from tests.policy.test_tenancy import WORLD
-from tests.support.build import ME, OWNER, applied, hold, item, live, parent, policy, record, stored, want
+from tests.support.build import ME, OTHER, OWNER, applied, hold, item, live, parent, policy, record, stored, want
 from tests.support.pruning import ENDED, permit
 from tests.support.stage import config_map, group
 
@@ -185,3 +185,46 @@ def test_the_inventory_stores_what_is_at_stake():
     change = Change(1, follows=True, missing=ENDED)
     records = {CLAIM.key: record(CLAIM, policy=CONFIRMING, basis="b", change=change), want().key: record(generated=True)}
     assert records_of(status_items(records.values())) == decode(encode("name", 1, records)) == records
+
+
+@pytest.mark.parametrize(
+    ("recorded", "mark", "labelled"),
+    [
+        (record(CLAIM).orphaning(), "created", True),
+        (record(CLAIM, policy=CONFIRMING), "created", True),
+        (record(CLAIM), "created", False),
+        (record(CLAIM).orphaning(), "adopted", False),
+        (record().orphaning(), "created", False),
+    ],
+)
+def test_protected_data_gets_a_label_if_another_parent_could_delete_it(recorded, mark, labelled):
+    leaving = decide(item(None, live(hold()), recorded, held=(hold(OTHER, mark),)), OWNER)
+    assert rule().judge(Plan(OWNER, (leaving,))).decisions == (replace(leaving, labels_orphan=labelled),)
+
+
+@pytest.mark.parametrize(
+    ("target", "past", "deleted", "waits"),
+    [
+        (CLAIM, {"orphaned": True}, None, True),
+        (want(), {"orphaned": True}, None, False),
+        (want(), {"taken_from": "kubectl"}, None, True),
+        (CLAIM, {"taken_from": "kubectl"}, ENDED, True),
+        (CLAIM, {"taken_from": "kubectl", "controller": ME}, None, True),
+        (CLAIM, {"taken_from": "kubectl", "controller": ME}, ENDED, False),
+    ],
+)
+def test_older_data_needs_a_confirmation_unless_kubernetes_deletes_it_with_the_parent(target, past, deleted, waits):
+    plan = Plan(OWNER, (decide(item(None, replace(live(hold()), **past), record(target)), OWNER),))
+    [decision] = DataRule(parent(deletionTimestamp=deleted)).judge(plan).decisions
+    assert decision.reason == (Reason.CONFIRMATION_PENDING if waits else Reason.NOT_WANTED)
+
+
+def test_a_namespace_with_an_orphan_is_recorded_as_an_orphan_and_names_it():
+    [decision] = rule().judge(Plan(OWNER, (removal(record(SPACE)),)), [Content(SPACE.key, ORPHAN, "the claim")]).decisions
+    assert decision.item.record == record(SPACE).orphaning()
+    assert "the claim must stay" in decision.message
+
+
+def test_data_waits_for_the_return_of_a_terminating_tenant():
+    world = replace(WORLD, tenants={"solar": {"metadata": {"name": "solar", "deletionTimestamp": ENDED}}})
+    assert rule().may_return(record(CLAIM), world, lambda _: True)

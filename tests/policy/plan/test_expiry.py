@@ -8,8 +8,10 @@ from apis.intent import Deletion, Group, Policy
 from apis.meta import Ref
 from apis.record import Record
 from policy.inventory import decode, encode
-from policy.plan.expiry import has_ended, seconds_left, with_ends
+from policy.plan.expiry import has_ended, revocable, seconds_left, with_ends
 from policy.rollout import findings
+from tests.support import build
+from tests.support.pruning import BINDING, MAP
 
 NOW = datetime(2030, 1, 1, 12, tzinfo=UTC)
 EARLIER, AT, LATER = "2030-01-01T11:00:00Z", "2030-01-01T12:00:00Z", "2030-01-01T12:00:00.500000Z"
@@ -53,3 +55,36 @@ def test_a_target_record_stores_the_end():
 def test_the_end_is_not_in_the_digests_that_a_rollout_stores():
     """Another digest of the same policy would count as an edit after an upgrade."""
     assert findings._policy(Policy(condition="true", merge_lists=(".a",))) == "ef3e1d8a179467fe"
+
+
+CLAIM = build.want(kind="PersistentVolumeClaim")
+ORPHAN, CONFIRM = {"deletion": "Orphan"}, {"confirm_deletion": True}
+
+
+@pytest.mark.parametrize(
+    ("target", "until", "recorded", "groups", "result"),
+    [
+        pytest.param(BINDING, LATER, ORPHAN, [ORPHAN], {}, id="temporary access is never orphaned"),
+        pytest.param(MAP, AT, ORPHAN, [{}], {}, id="configuration follows its ended group"),
+        pytest.param(MAP, LATER, ORPHAN, [{}], ORPHAN, id="Orphan stays before the end"),
+        pytest.param(CLAIM, AT, ORPHAN, [{}], ORPHAN, id="data keeps its recorded Orphan"),
+        pytest.param(MAP, AT, {}, [ORPHAN, {}], ORPHAN, id="Orphan wins between two groups"),
+        pytest.param(CLAIM, AT, {}, [CONFIRM], CONFIRM, id="ended data needs its confirmation"),
+        pytest.param(MAP, AT, CONFIRM, [CONFIRM], {}, id="other ended targets do not"),
+        pytest.param(MAP, LATER, CONFIRM, [CONFIRM], CONFIRM, id="before the end they do"),
+    ],
+)
+def test_the_end_of_a_group_protects_data_but_not_access(target, until, recorded, groups, result):
+    """Each group also has an invalid manifest, which must not prevent the end."""
+    given = [Group("a", build.policy(until=until, **rules), rendered=({}, target.manifest)) for rules in groups]
+    inventory = {target.key: build.record(target, policy=build.policy(**recorded))}
+    assert with_ends(inventory, given, NOW)[target.key].policy == build.policy(until=until, **result)
+
+
+@pytest.mark.parametrize(
+    ("target", "until", "rules", "pruned"),
+    [(BINDING, AT, {}, True), (BINDING, LATER, {}, False), (MAP, AT, ORPHAN, False), (CLAIM, AT, {}, False)],
+)
+def test_a_failed_call_prunes_ended_targets_except_data_and_orphans(target, until, rules, pruned):
+    inventory = {target.key: build.record(target, policy=build.policy(until=until, **rules))}
+    assert revocable(inventory, NOW) == (inventory if pruned else {})

@@ -10,7 +10,7 @@ from apis.meta import RBAC, Key, Manifest
 from apis.reasons import Reason
 from policy.kube.velero import EXCLUDE_LABEL, RESTORE_LABEL
 from policy.plan.decide import Item, Verb
-from policy.plan.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
+from policy.plan.leftovers import UNKNOWN_FIELDS, UNKNOWN_POLICY, awaits_entries, decide_leftover, has_ended, with_actual_end
 from policy.ssa.ownership import Holding, Live, orphan_patch
 from policy.ssa.payload import payload
 from policy.ssa.permit_marks import PermitMarks, permit_marks
@@ -113,3 +113,25 @@ def test_only_a_disposable_target_is_excluded_from_backups_until_it_is_unlocked(
     assert (EXCLUDE_LABEL in metadata["labels"]) == excluded
     unlock = orphan_patch({"metadata": metadata}, ENDED.manager, exists=lambda _uid: False)
     assert any("exclude-from-backup" in operation["path"] for operation in unlock) == excluded
+
+
+@pytest.mark.parametrize(
+    ("item", "deleted", "reason", "message"),
+    [
+        (BARE, [ENDED], Reason.NOT_WANTED, ""),
+        (PROVEN, [ADOPTED], Reason.NOT_WANTED, ""),
+        (PROVEN, [ORPHAN], Reason.NOT_WANTED, ""),
+        (BARE, [AMENDED], Reason.RESTORED, ""),
+        (BARE, [RUNNING], Reason.WAITING, ""),
+        (BARE, [ENDED, RUNNING], Reason.WAITING, ""),
+        (replace(BARE, live=Live("u", "1", terminating=True)), [ENDED], Reason.TERMINATING, ""),
+        (BARE, [ADOPTED], Reason.UNRESOLVED, UNKNOWN_FIELDS),
+        (replace(PROVEN, key=Key("", "Secret", "shop", "x")), [OLD], Reason.UNRESOLVED, UNKNOWN_POLICY),
+    ],
+)
+def test_a_decision_names_the_leftover_and_its_cause(
+    item: Item, deleted: list[PermitMarks], reason: Reason, message: str
+) -> None:
+    decision = decide_leftover(item, deleted[0], deleted, NOW)
+    assert (decision.key, decision.reason, decision.message) == (item.key, reason, message)
+    assert decision.created == (decision.verb == Verb.REMOVE)

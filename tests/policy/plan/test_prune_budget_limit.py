@@ -5,13 +5,15 @@ from typing import Any
 
 import pytest
 
-from apis.meta import Key
+from apis.meta import CONFIRM_PRUNE, Key
 from apis.reasons import Reason
-from apis.record import Record
+from apis.record import Change, Record
 from policy.plan.decide import decide
 from policy.plan.order import Plan
-from policy.plan.prune_budget import LimitedPlan, Pruned, limit
-from tests.support.build import OWNER, hold, item, live, record, want
+from policy.plan.prune_budget import LimitedPlan, Pruned, interrupted_removals, limit, within_budget
+from policy.record_index import RecordIndex
+from tests.support import pruning
+from tests.support.build import OWNER, hold, item, live, parent, record, want
 
 NOW = 1_700_000_000.0
 
@@ -74,3 +76,49 @@ def test_targets_that_were_removed_already_do_not_widen_the_budget(known: dict[s
 def test_the_message_does_not_claim_that_few_removals_exceed_the_budget() -> None:
     message = limited(LAST, inventory(50, "kept")).message
     assert message.startswith("1 of 51 targets would be removed, including removals that the delete budget blocked earlier: ")
+
+
+def confirmations(plan: Plan) -> set[Key]:
+    """The targets whose records contain the confirmation of the budget."""
+    changes = {each.key: each.item.record.change for each in plan.decisions if each.item.record}
+    return {key for key, change in changes.items() if change and change.confirmed == Reason.PRUNE_BLOCKED}
+
+
+def test_a_confirmation_is_stored_only_in_the_removals_that_it_covers() -> None:
+    assert confirmations(limited(inventory(16)).plan) == set()
+    assert confirmations(limited(inventory(16), confirmed=DIGEST).plan) == BLOCKED.keys()
+    assert confirmations(limited(LAST | inventory(1, "new"), confirmed=DIGEST).plan) == LAST.keys()
+
+
+def test_a_stored_confirmation_lasts_until_the_annotation_is_removed() -> None:
+    confirmed = inventory(16, change=Change(3, confirmed=Reason.PRUNE_BLOCKED))
+    assert len(limited(confirmed, confirmed="a later digest").plan.removals) == 16
+    assert {(each.reason, each.change) for each in limited(confirmed).records.values()} == {(Reason.PRUNE_BLOCKED, Change(3))}
+
+
+@pytest.mark.parametrize(("reason", "removed"), [(Reason.SUCCEEDED, 16), (Reason.PRUNE_BLOCKED, 0)])
+def test_renamed_targets_are_exempt_unless_they_are_already_blocked(reason: Reason, removed: int) -> None:
+    assert len(limited(inventory(16, reason=reason, change=Change(3, replacement="new"))).plan.removals) == removed
+
+
+def test_confirmed_deletions_of_data_count_once_against_further_ones() -> None:
+    leaving = inventory(10, generated=True, seen=DIGEST) | inventory(1, "new", generated=True)
+    result = limited(leaving, inventory(50, "plain") | inventory(10, "data", generated=True), confirmed=DIGEST)
+    assert len(result.plan.removals) == 10
+    assert "1 of 11 targets that may contain data" in result.message
+
+
+def test_an_interrupted_removal_does_not_ask_for_its_confirmation_again() -> None:
+    records = RecordIndex(LAST | inventory(1, "other", reason=Reason.PRUNE_BLOCKED, seen="another digest"))
+    interrupted = interrupted_removals(parent(annotations={CONFIRM_PRUNE: DIGEST}), records)
+    assert interrupted.keys() == LAST.keys()
+    assert all("is confirmed" in each.message for each in interrupted.values())
+
+
+@pytest.mark.parametrize(
+    ("kind", "staying", "removed"), [("TenantResource", 0, 0), ("TenantResource", 16, 16), ("ResourcePermit", 0, 16)]
+)
+def test_without_the_annotation_only_a_permit_removes_most_of_its_targets(kind: str, staying: int, removed: int) -> None:
+    confirmed = limited(inventory(16), confirmed=DIGEST).plan
+    records = inventory(16) | inventory(staying, "staying")
+    assert len(within_budget(confirmed, parent(kind=kind), records, (), pruning.NOW).plan.removals) == removed

@@ -13,7 +13,7 @@ from apis.reasons import Reason
 from apis.record import MESSAGE_LIMIT, Record
 from policy.plan.decide import Decision, Item, Verb, conflict_basis, decide
 from policy.plan.order import held_back
-from policy.plan.records import announce, first_record, joined_record, settle
+from policy.plan.records import DELETED_NAMESPACE, announce, first_record, joined_record, settle
 from tests.support.build import OWNER, hold, item, live, policy, record, want
 
 WANT = want()
@@ -325,3 +325,33 @@ def test_failure_never_drops_a_record(of: Item, problem: Problem) -> None:
     before = of.record or first_record(want())
     assert (after.uid, after.created, after.key) == (before.uid, before.created, of.key)
     assert after.pending or not before.pending
+
+
+@pytest.mark.parametrize(
+    ("problem", "namespace", "hint"),
+    [(Forbidden("no"), "solar-dev", f"; {DELETED_NAMESPACE}"), (Forbidden("no"), "", ""), (NEVER_SENT, "solar-dev", "")],
+)
+def test_the_library_reports_an_unwanted_target_that_it_cannot_read(problem: Problem, namespace: str, hint: str) -> None:
+    library = replace(OWNER, manager=hold(kind="example.com/widget").manager)
+    before = record(want(namespace=namespace))
+    after = settle(decide(item(None, None, before, condition=problem, known=False), library), library)
+    assert after == replace(before, ok=False, reason=problem.reason, message=f"{problem}{hint}")
+
+
+@pytest.mark.parametrize(
+    ("before", "reason", "ok"),
+    [
+        (record(), Reason.ROLLOUT_PENDING, True),
+        (record(ok=False, reason=Reason.PRUNE_BLOCKED), Reason.ROLLOUT_PENDING, True),
+        (record(ok=False, reason=Reason.FORBIDDEN), Reason.ROLLOUT_PENDING, False),
+        (record(), Reason.HANDOVER_PENDING, True),
+    ],
+)
+def test_a_waiting_removal_is_no_failure_but_a_wave_does_not_hide_one(before: Record, reason: Reason, ok: bool) -> None:
+    assert settle(Decision(item(None, MINE, before), Verb.SKIP, reason), OWNER) == replace(before, ok=ok, reason=reason)
+
+
+@pytest.mark.parametrize("blocks", [{"blocks_namespace": True}, {"blocks": frozenset({WANT.key})}])
+def test_a_parent_that_blocks_a_deletion_does_not_wait_for_a_terminating_target(blocks: dict[str, Any]) -> None:
+    owner = replace(OWNER, **blocks)
+    assert settle(decide(item(None, live(hold(), terminating=True), record()), owner), owner) is None

@@ -1,9 +1,14 @@
-"""Which quotas keep `policy.recreate` from deleting an object."""
+"""What keeps `policy.recreate` from deleting an object."""
 
 import pytest
 
+from apis.problems import Blocked, Invalid, Rejected
+from apis.reasons import Reason
 from policy.kube.quota import may_exceed
+from policy.plan.decide import decide
+from policy.plan.recreation import check_confirmed, check_empty
 from tests.support.api import ref
+from tests.support.build import OWNER, hold, item, live, record, want
 
 FAST = "fast.storageclass.storage.k8s.io/requests.storage"
 
@@ -42,3 +47,16 @@ JOB = ref("batch/v1", "Job", "a")
 def test_the_new_object_must_fit_in_place_of_the_old_one(old, new, name, used, limit, fits):
     quota = {"status": {"hard": {name: limit}, "used": {name: used}}}
     assert may_exceed(quota, f"{new['kind'].lower()}s", old, new) == ([] if fits else [name])
+
+
+@pytest.mark.parametrize(("desired", "recorded"), [(want(confirm_deletion=True), record()), (want(), record(generated=True))])
+def test_a_protected_or_generated_config_map_is_not_recreated_without_a_confirmation(desired, recorded):
+    with pytest.raises(Invalid, match="needs a confirmation"):
+        check_confirmed(decide(item(desired, live(hold()), recorded), OWNER), Rejected("", frozenset({"data"})), None)
+
+
+def test_a_container_is_not_recreated_while_its_contents_must_stay():
+    check_empty([])
+    with pytest.raises(Blocked, match="would also delete the claim") as raised:
+        check_empty(["the claim"])
+    assert raised.value.reason == Reason.REFUSED

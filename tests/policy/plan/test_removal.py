@@ -13,17 +13,21 @@ from policy.inventory import decode, encode, records_of, status_items
 from policy.kube.contents import is_stateless, keeps_claims
 from policy.kube.quota import fits_instead
 from policy.plan.changes import numbered
-from policy.plan.decide import decide
+from policy.plan.decide import Verb, decide
 from policy.plan.departure import departures
 from policy.plan.mentions import Mention, Mentions
 from policy.plan.order import Plan
 from policy.plan.orphaning import guess
 from policy.plan.recreation import may_recreate
 from policy.plan.removal import Claim, Facts, judge
+from policy.plan.subjects import Replacements
 from policy.record_index import RecordIndex
 from policy.ssa.agreement import differences, disputed
+from tests.policy.plan.test_access import ALICE, BOB, binding
+from tests.policy.plan.test_removal_guards import CASCADE_ORPHAN, index, judged
 from tests.policy.test_tenancy import WORLD, intent
 from tests.support.build import OWNER, hold, item, live, parent, record, ref, want
+from tests.support.pruning import ENDED
 from tests.support.stage import config_map
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
@@ -234,3 +238,88 @@ def test_a_target_with_a_desired_or_recorded_orphan_is_not_recreated(desired, re
     before = record(MAP, policy=replace(MAP.policy, deletion=recorded))
     owner = replace(OWNER, title="GlobalTenantResource//baseline")
     assert may_recreate(decide(item(target, live(hold()), before), owner), owner) == (Deletion.ORPHAN not in (desired, recorded))
+
+
+VOLUME = want("data", kind="PersistentVolumeClaim")
+LONG_OFFERED = Change(5, offered="2000-01-01T00:00:00Z")
+
+
+@pytest.mark.parametrize(("seconds", "verb"), [(119, Verb.SKIP), (120, Verb.REMOVE)])
+def test_data_waits_two_minutes_for_its_source(seconds, verb):
+    first = judged(record(VOLUME, change=Change(5)), now=NOW, may_return=lambda one: one.key == VOLUME.key)
+    assert (first.reason, first.item.record.change) == (Reason.SOURCE_PENDING, Change(5, missing="2026-01-01T00:00:00Z"))
+    assert "until 2026-01-01T00:02:00Z" in first.message
+    assert judged(first.item.record, now=NOW + timedelta(seconds=seconds)).verb == verb
+
+
+@pytest.mark.parametrize(("confirmed", "owner"), [(Reason.PRUNE_BLOCKED, parent()), ("", parent(deletionTimestamp=ENDED))])
+def test_a_confirmation_or_the_deletion_of_the_parent_ends_the_wait_for_a_source(confirmed, owner):
+    assert judged(record(VOLUME, change=Change(5, missing=ENDED, confirmed=confirmed)), parent=owner).verb == Verb.REMOVE
+
+
+def test_a_target_waits_for_a_named_failure_until_a_user_confirms_its_removal():
+    failed = record(want("new"), ok=False, change=Change(5, 5, "p"))
+    facts = {"records": index(failed), "has_left": lambda one: one.unit != "solar-dev"}
+    assert str(failed.key) in judged(record(MAP, change=Change(5)), **facts).message
+    assert judged(record(MAP, change=Change(5, confirmed=Reason.REPLACEMENT_PENDING)), **facts).verb == Verb.REMOVE
+    assert judged(record(MAP), **facts).verb == Verb.REMOVE
+
+
+@pytest.mark.parametrize(("person", "waits"), [(ALICE, True), (BOB, False)])
+def test_a_binding_of_people_waits_only_for_its_own_replacement(person, waits):
+    new = binding(person, name="new")
+    facts = {"people": {ROLE.key: {ALICE}}, "replacements": Replacements([new]), "has_left": lambda _: False}
+    decision = judged(record(ROLE, change=Change(5)), **facts)
+    assert (decision.verb == Verb.SKIP) == (str(new.key) in decision.message) == waits
+
+
+@pytest.mark.parametrize(
+    ("target", "blocks", "verb", "reason", "text"),
+    [
+        (VOLUME, False, Verb.SKIP, Reason.ORPHAN_UNMATCHED, "unclear"),
+        (VOLUME, True, Verb.ORPHAN, Reason.TARGETS_LEFT_BEHIND, "delete it if you do not need it"),
+        (ROLE, True, Verb.REMOVE, Reason.NOT_WANTED, ""),
+    ],
+)
+def test_a_possible_orphan_does_not_block_the_namespace_of_its_parent(target, blocks, verb, reason, text):
+    decision = judged(record(target), unmatched={target.key: "unclear"}, blocks_namespace=blocks)
+    assert (decision.verb, decision.reason) == (verb, reason)
+    assert text in decision.message
+
+
+@pytest.mark.parametrize(
+    ("recorded", "claim", "remedy", "warns"),
+    [
+        (record(VOLUME), TENANT, "check the status", True),
+        (record(VOLUME), GLOBAL, "check the status", False),
+        (record(VOLUME, created=False), TENANT, "check the status", False),
+        (record(MAP), replace(TENANT, rendered=False), "correct the rendering", False),
+    ],
+)
+def test_a_handover_names_its_remedy_and_warns_only_if_data_would_be_deleted(recorded, claim, remedy, warns):
+    message = judged(recorded, claims={recorded.key: [claim]}).message
+    assert remedy in message
+    assert ("deleted with its data" in message) == warns
+
+
+def test_data_waits_without_a_limit_between_two_tenant_resources():
+    data = record(VOLUME, change=LONG_OFFERED)
+    decision = judged(data, parent=parent(kind="TenantResource"), records=index(data), claims={data.key: [TENANT]})
+    assert decision.reason == Reason.HANDOVER_PENDING
+
+
+def test_the_time_for_a_handover_of_data_starts_after_an_outage_of_the_dry_run():
+    data = record(VOLUME, change=LONG_OFFERED)
+    during = judged(data, records=index(data), claims={data.key: [replace(TENANT, permitted=None)]})
+    assert judged(during.item.record, claims={data.key: [TENANT]}).reason == Reason.HANDOVER_PENDING
+
+
+def test_a_claim_neither_delays_orphaning_nor_orphans_an_adopted_object():
+    claims = {MAP.key: [GLOBAL]}
+    assert judged(record(MAP).orphaning(), claims=claims).verb == Verb.ORPHAN
+    assert judged(record(MAP, created=False, change=LONG_OFFERED), claims=claims, blocks_namespace=True).verb == Verb.RELEASE
+
+
+def test_an_object_that_has_replaced_the_target_is_not_orphaned():
+    plan = Plan(OWNER, (decide(item(None, live(uid="u2"), record()), OWNER),))
+    assert judge(plan, Facts(CASCADE_ORPHAN, index(), NOW)) == plan

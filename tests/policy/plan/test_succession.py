@@ -49,3 +49,7 @@ def test_only_a_permit_of_the_same_template_that_grants_access_is_a_successor(ot
 def test_a_follow_up_continues_only_the_named_permit_of_the_same_template_version(follow_up: Parent, expected: bool) -> None:
     """After an edit of the template, its new rendering and its conditions apply."""
     assert extends(follow_up, permit()) is expected
+
+
+def test_a_follow_up_of_another_template_continues_nothing() -> None:
+    assert not extends(permit(follows="first", template="u"), permit())

@@ -85,3 +85,28 @@ def test_extracted_list_entries_keep_their_order():
     """The order of init containers and of variables matters."""
     found = stored() | {"env": [{"name": "b"}, {"name": "a"}]}
     assert extract(found, {"f:env": {'k:{"name":"a"}': {}, 'k:{"name":"b"}': {}}})["env"] == found["env"]
+
+
+@pytest.mark.parametrize(
+    ("found", "released"),
+    [
+        (shared(".data.x .rules", ""), ".rules"),
+        (shared(".data.x .secrets", "", **MERGED), ".secrets"),
+        (shared(".data.x", "", wrote("z", ".subjects"), annotations={LISTS_PREFIX + ME: '{".subjects": []}'}), ""),
+    ],
+)
+def test_rules_and_merged_lists_do_not_pass_in_a_release(found, released):
+    assert contents(before_release(found, MANAGER, [hold(OTHER)])) == [released, ".data.x"]
+
+
+def test_a_fixed_field_does_not_delay_a_release_and_stays_in_a_valid_entry():
+    found = shared(".type", ".data.a")
+    assert not needs_fields(found, MANAGER, HEIR, wanting(type="Opaque"))
+    entries = before_release(found, MANAGER, [hold(OTHER)])["metadata"]["managedFields"]
+    assert [entry["apiVersion"] for entry in entries if "f:type" in entry["fieldsV1"]] == ["v1"]
+
+
+def test_the_heir_inherits_a_fixed_field_that_it_renders():
+    found = shared(".type")
+    after = inherited(found, own_entry(HEIR, "v1"), from_parents(found, wanting(type="Opaque"), [MANAGER]))
+    assert contents(after) == ["", ".type"]

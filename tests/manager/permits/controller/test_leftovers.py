@@ -8,12 +8,14 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from apis.intent import Identity
 from apis.meta import ACTIVE_UNTIL_PREFIX, ORIGIN_PREFIX
 from apis.problems import Stale, Unavailable
 from manager.kube.interfaces import Event
 from manager.permits.controller import leftovers
 from manager.permits.controller.leftovers import LEFTOVERS, RBAC_KINDS, RETRY_DELAY, REVIEW_PERIOD, LeftoverLoop
 from manager.reconcile.live import resource_of
+from policy.account import Accounts
 from policy.kube.velero import RESTORE_LABEL
 from policy.permits.schedule import standby_delay
 from tests.support.build import ME, OTHER, parent, policy, want
@@ -218,3 +220,45 @@ async def test_the_kinds_that_cannot_be_searched_are_logged_once_after_a_restore
     for _ in range(2):
         await replica.loop.search(replica)
     assert [call.kwargs["resources"] for call in leftovers.log.warning.call_args_list] == [["configmaps"]]
+
+
+async def test_a_refused_release_is_logged_once_and_does_not_advise_a_deletion(replica, monkeypatch):
+    monkeypatch.setattr(leftovers, "log", Mock())
+    replica.cluster.forbid("apply")
+    replica.add_leftover(created=False)
+    for _ in range(2):
+        await replica.writes_after(RETRY_DELAY)
+    found, refused = (call.kwargs for call in leftovers.log.warning.call_args_list)
+    assert found["target"] == refused["target"] == str(BINDING.key)
+    assert "copyhold release RoleBinding" in refused["message"]
+
+
+async def test_the_service_account_of_the_permit_empties_a_binding_if_the_controller_may_not(replica):
+    replica.plan_ctx = replace(replica.plan_ctx, accounts=Accounts(default=Identity("platform", "another")))
+    replica.cluster.forbid(f"patch {CONTROLLER}")
+    replica.add_leftover(**TERMINATING)
+    assert await replica.writes_after() == [("patch", ACCOUNT, ME)]
+
+
+async def test_a_standby_replica_does_not_revoke_early(replica):
+    replica.loop.standby, replica.leases = True, set()
+    replica.add_leftover()
+    await replica.writes_after()
+    assert await replica.writes_after(standby_delay(0) - 0.1) == []
+
+
+@pytest.mark.parametrize("cached", [True, False])
+async def test_the_metadata_of_permits_is_listed_only_if_one_is_not_cached(replica, cached):
+    replica.cluster.list = AsyncMock(wraps=replica.cluster.list)
+    replica.add_parent(permit(ME), cached=cached)
+    replica.add_leftover()
+    await replica.writes_after()
+    assert [call.kwargs for call in replica.cluster.list.await_args_list] == ([] if cached else [{"metadata": True}])
+
+
+async def test_the_search_reads_only_the_metadata_of_managed_objects(replica):
+    replica.cluster.served = AsyncMock(return_value=[replace(resource_of(MAP), verbs=frozenset({"list", "watch", "delete"}))])
+    replica.cluster.create = AsyncMock(return_value={"status": {"allowed": True}})
+    replica.cluster.list = AsyncMock(wraps=replica.cluster.list)
+    await replica.loop.search(replica)
+    assert replica.cluster.list.await_args.kwargs == {"labels": "copyhold.dev/managed=true", "metadata": True}

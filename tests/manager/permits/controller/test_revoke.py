@@ -132,3 +132,9 @@ def test_the_status_names_three_remaining_targets(names, more):
     records = [record(want("deleted"), gone=ENDED), *(record(want(name)) for name in names)]
     shown = "; ".join(f"{want(name).key} (Succeeded)" for name in "abc")
     assert describe_remaining({remaining.key: remaining for remaining in records}) == shown + more
+
+
+async def test_the_controller_confirms_an_absence_that_the_service_account_may_not_read(scene):
+    scene.cluster.forbid(ACCOUNT)
+    assert await remaining_after_revoke(scene) is None
+    assert scene.cluster.sent == scene.events == []

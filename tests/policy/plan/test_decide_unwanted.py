@@ -1,0 +1,57 @@
+"""How an unwanted target is pruned if it has a finalizer, an annotation that keeps it, or an earlier parent."""
+
+from dataclasses import replace
+
+import pytest
+
+from apis.reasons import Reason
+from policy.plan.decide import UNKNOWN_POLICY, Decision, Verb, decide
+from policy.ssa.ownership import observe
+from policy.ssa.retention import Retention
+from tests.support.build import INSTANCE, ME, OTHER, OWNER, SHARED_MANAGER, hold, item, live, parent, record, want
+from tests.support.pruning import MAP, Scene
+
+OF_INSTANCE = hold(house=SHARED_MANAGER)
+
+
+@pytest.mark.parametrize("holds", [(OF_INSTANCE,), ()])
+def test_an_instance_removes_its_terminating_target_even_without_managed_fields(holds):
+    target = item(None, live(*holds, terminating=True, finalizers=(INSTANCE.finalizer,)), record())
+    assert decide(target, INSTANCE) == Decision(target, Verb.REMOVE, Reason.TERMINATING, created=True, former="" if holds else ME)
+
+
+def test_an_instance_keeps_a_target_that_has_lost_its_finalizer_and_its_managed_fields():
+    assert decide(item(None, live(), record()), INSTANCE).reason == Reason.REPLACED
+
+
+@pytest.mark.parametrize(
+    ("owner", "retention", "verb", "reason", "message"),
+    [
+        (INSTANCE, Retention.KEEP, Verb.ORPHAN, Reason.NOT_WANTED, ""),
+        (INSTANCE, Retention.INVALID, Verb.ORPHAN, Reason.INVALID_DELETION_POLICY, UNKNOWN_POLICY),
+        (OWNER, Retention.KEEP, Verb.REMOVE, Reason.NOT_WANTED, ""),
+    ],
+)
+def test_the_annotation_keeps_only_the_target_of_an_instance(owner, retention, verb, reason, message):
+    target = item(None, replace(live(hold(), OF_INSTANCE), retention=retention), record())
+    assert decide(target, owner) == Decision(target, verb, reason, message, created=True)
+
+
+@pytest.mark.parametrize(("held", "reason"), [((hold(OTHER),), Reason.HELD_BY_ANOTHER), ((), Reason.CLUSTER_OBJECT)])
+def test_a_needed_object_is_released_and_still_counts_as_created(held, reason):
+    target = item(None, live(hold()), record(want("default", kind="ServiceAccount")), held=held)
+    assert decide(target, OWNER) == Decision(target, Verb.RELEASE, reason, created=True)
+
+
+@pytest.mark.parametrize("namespace", [True, False])
+def test_a_terminating_target_reports_what_it_waits_for(namespace):
+    target = item(None, live(hold(), terminating=not namespace), record(), namespace_terminating=namespace)
+    assert "until the object is deleted" in decide(target, OWNER).message
+
+
+@pytest.mark.parametrize(("name", "verb", "former"), [("baseline", Verb.REMOVE, OTHER), ("another", Verb.RELEASE, ME)])
+def test_a_predecessor_of_the_same_name_does_not_keep_a_restored_target(name, verb, former):
+    restored = observe(Scene().add_target(MAP, parent(name, uid=OTHER)))
+    owner = replace(OWNER, title="GlobalTenantResource//baseline")
+    decision = decide(item(None, restored, record(), held=restored.holdings), owner)
+    assert (decision.verb, decision.former) == (verb, former)
