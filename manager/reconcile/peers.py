@@ -81,7 +81,7 @@ class Peers:
             other = self._plan_ctx.parent_of(uid)
             if other is not None and other.deleting:
                 continue
-            found = (await self._sample(other, keys))[0] if other and other.traits.has_groups else None
+            found = (await self._sample(other, keys, are_managed=True))[0] if other and other.traits.has_groups else None
             for key in keys:
                 if found is None or key in found.unknown:
                     result[key] = Subjects()
@@ -214,15 +214,15 @@ class Peers:
             return f"a {other.kind.kind} of another tenant"
         return str(other)
 
-    async def _sample(self, other: Parent, keys: Set[Key]) -> tuple[Sample, set[Key]]:
+    async def _sample(self, other: Parent, keys: Set[Key], *, are_managed: bool = False) -> tuple[Sample, set[Key]]:
         """Render these targets for another parent. Also returns the targets that its spec names."""
         try:
             intent = other.intent()
         except Invalid:
             return Sample(), set()  # it renders nothing, and its own status reports the error
 
-        # Rendering all units of a parent is costly. If it is Ready, that is done only for the targets that it names.
-        least = Mention.PATTERN if _ready(other) == "True" else Mention.POSSIBLE
+        # Rendering all units of a parent is costly. If it is Ready, that is done only for the targets that it names or manages.
+        least = Mention.PATTERN if _ready(other) == "True" and not are_managed else Mention.POSSIBLE
         groups = []
         asked = set[Key]()
         named = set[Key]()

@@ -44,6 +44,13 @@ async def test_a_person_stays_in_a_shared_binding_while_a_parent_that_is_not_del
     assert await revoked(scene, "deleted", OTHER) == [replace(WITHDRAWN, people={BOB}), WITHDRAWN]
 
 
+async def test_a_person_stays_for_a_ready_parent_whose_template_computes_the_name_of_the_binding(scene):
+    ready = {"conditions": [{"type": "Ready", "status": "True", "observedGeneration": 1}]}
+    spec = {"scope": "Tenant", "resources": [group(template="{{ x }}")]}
+    scene.add_peer(OTHER, replace(binding("one", "alice"), unit="solar"), spec=spec, status=ready)
+    assert await revoked(scene, OTHER) == [replace(WITHDRAWN, people={BOB}), WITHDRAWN]
+
+
 @pytest.mark.parametrize("sharing", ["unknown", "permit", "broken"])
 async def test_all_people_stay_in_a_binding_whose_other_parent_may_name_them(scene, sharing):
     scene.add_parent(permit("permit"))
