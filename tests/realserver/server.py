@@ -8,6 +8,7 @@ import socket
 import subprocess
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from signal import SIGCONT, SIGSTOP
 from time import monotonic, sleep
@@ -15,12 +16,14 @@ from typing import Self
 
 import httpx
 
+from manager.transport import pki
 from tests.realserver.access import ADMIN, ORDINARY, Access, client, write_private
 from tests.realserver.scratch import scratch
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled
 
 DEADLINE = scaled(60.0)
+HOSTS = ("127.0.0.1", "localhost", "10.0.0.1", "kubernetes", "kubernetes.default", "kubernetes.default.svc")
 CONTROLLERS = (
     "namespace-controller",
     "garbage-collector-controller",
@@ -142,9 +145,9 @@ class RealServer:
     def _start_once(self) -> Access:
         deadline = monotonic() + DEADLINE
         etcd, peer, secure, manager = free_ports(4)
+        self._write_certificates()
         self._run_etcd(etcd, peer)
         access = self._run_apiserver(secure, etcd)
-        self._until("kube-apiserver", deadline, lambda: access.ca.exists() and access.ca.stat().st_size > 0)
         self._await_apiserver(access, deadline)
         self._run_controller_manager(manager, access)
         with client(access.ca) as http:
@@ -173,10 +176,20 @@ class RealServer:
             "--unsafe-no-fsync",
         )
 
+    def _write_certificates(self) -> None:
+        """The programs would generate RSA keys, with which each start and each new connection costs more CPU."""
+        validity = datetime.now(UTC), timedelta(days=365)
+        ca = pki.authority("kubernetes", *validity)
+        write_private(self._folder / "ca.crt", ca.certificate)
+        write_private(self._folder / "serving.pem", pki.issue(ca, "kube-apiserver", HOSTS, *validity).dump().decode())
+
+    def _tls_flags(self) -> list[str]:
+        return [f"--{flag}={self._folder / 'serving.pem'}" for flag in ("tls-cert-file", "tls-private-key-file")]
+
     def _run_apiserver(self, port: int, etcd: int) -> Access:
         tokens = {user: secrets.token_hex(16) for user in (ADMIN, *ORDINARY)}
         rows = [f'{token},{user},{user},"{"system:masters" if user == ADMIN else ""}"' for user, token in tokens.items()]
-        users, key, certificates = self._folder / "tokens.csv", self._folder / "account.key", self._folder / "certificates"
+        users, key = self._folder / "tokens.csv", self._folder / "account.key"
         write_private(users, "\n".join(rows) + "\n")
         write_private(key, _signing_key())
         self._run(
@@ -186,7 +199,7 @@ class RealServer:
             "--bind-address=127.0.0.1",
             "--advertise-address=127.0.0.1",
             "--endpoint-reconciler-type=none",
-            f"--cert-dir={certificates}",
+            *self._tls_flags(),
             f"--token-auth-file={users}",
             "--authorization-mode=RBAC",
             f"--service-account-key-file={key}",
@@ -197,8 +210,7 @@ class RealServer:
             "--enable-aggregator-routing=true",
             *self._apiserver,
         )
-        # The self-signed certificate comes with its own CA in one file.
-        return Access(f"https://127.0.0.1:{port}", certificates / "apiserver.crt", tokens, self._programs)
+        return Access(f"https://127.0.0.1:{port}", self._folder / "ca.crt", tokens, self._programs)
 
     def _run_controller_manager(self, port: int, access: Access) -> None:
         kubeconfig = access.kubeconfig(self._folder / "controller-manager.kubeconfig")
@@ -207,7 +219,7 @@ class RealServer:
             f"--kubeconfig={kubeconfig}",
             "--bind-address=127.0.0.1",
             f"--secure-port={port}",
-            f"--cert-dir={self._folder / 'manager-certificates'}",
+            *self._tls_flags(),
             "--leader-elect=false",
             # As on a real cluster, every controller has its own ServiceAccount in kube-system.
             "--use-service-account-credentials=true",
