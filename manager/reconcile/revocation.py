@@ -1,7 +1,7 @@
 """Removes withdrawn people from the bindings that a reconcile could neither remove nor apply."""
 
 import asyncio
-from collections.abc import Callable, Iterable
+from collections.abc import AsyncIterator, Callable, Iterable
 from dataclasses import replace
 
 import orjson
@@ -102,7 +102,9 @@ async def _remove_people(
     async def attempt(decision: Decision, people: frozenset[Person]) -> None:
         try:
             async with writers:
-                await _apply_without(ctx, state, owner, decision, people)
+                async for ended in _apply_without(ctx, state, owner, decision, people):
+                    removed.append(f"{some(sorted(map(str, ended)))} from {decision.key}")
+                    people -= ended
         except Problem as problem:
             # The API server's message may quote a value that the manifest has from a Secret.
             remedy = "check the admission rules for bindings, and the condition Ready"
@@ -110,8 +112,6 @@ async def _remove_people(
                 remedy = "grant the ServiceAccount patch on the binding, and bind on its role"
             message = f"the binding cannot be changed ({problem.reason}): {remedy}"
             failed[decision.key] = Revocation(people, problem.reason, message)
-        else:
-            removed.append(f"{some(sorted(map(str, people)))} from {decision.key}")
 
     await gathered(attempt(decision, people) for decision, people in ending)
     if removed:
@@ -121,7 +121,8 @@ async def _remove_people(
 
 async def _apply_without(
     ctx: ReconcileContext, state: ParentState, owner: Owner, decision: Decision, people: frozenset[Person]
-) -> None:
+) -> AsyncIterator[frozenset[Person]]:
+    """Yields the people that it has removed. It may then still raise the problem that keeps the others."""
     key = decision.key
     found = await read_binding(ctx.cluster, owner, decision)
     record = state.records.get(key)
@@ -140,8 +141,11 @@ async def _apply_without(
         if problem.reason != Reason.FORBIDDEN or not removable:
             raise
         await _write_without(ctx, state, replace(owner, itself=True), decision, found, removable)
+        yield removable
         if removable != people:
             raise
+    else:
+        yield people
 
 
 async def _write_without(

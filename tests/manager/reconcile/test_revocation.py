@@ -96,7 +96,8 @@ async def test_the_controller_removes_only_the_people_whom_the_parent_has_applie
     scene.cluster.forbid(f"{verb} {ACCOUNT}")
     assert await revoke_only(scene) == ({DEV: SHORT_WAIT} if failed else {})
     assert (scene.access(), scene.cluster.sent) == ({"bob", *added}, [(verb, CONTROLLER, ME)])
-    assert ((DEV, "guest", Reason.FORBIDDEN) in scene.pending()) is failed
+    assert scene.pending() == ({(DEV, "guest", Reason.FORBIDDEN)} if failed else set())
+    assert [event[-1] for event in scene.events] == [f"removed User alice from {BINDING.key}"]
 
 
 async def test_the_controller_writes_nothing_if_it_may_remove_no_person():
@@ -160,7 +161,7 @@ async def test_a_binding_that_changes_after_it_was_judged_is_not_written(monkeyp
 
     monkeypatch.setattr(scene.cluster, "get", racing)
     _, result = await revoke(scene.ctx, scene.current, outlook.owner, list(map(outlook.unfinished, outlook.bindings)))
-    assert (scene.cluster.sent, result.after) == ([], after)
+    assert (scene.cluster.sent, scene.events, result.after) == ([], [], after)
 
 
 @pytest.mark.parametrize(("theirs", "staying"), [(BOTH, {"alice", "bob"}), (BOB, {"bob"})])
