@@ -8,6 +8,7 @@ from functools import partial
 from apis.intent import Intent, ScopeKind
 from apis.kind import EVERY, Parent, parents
 from apis.meta import Key, Manifest
+from apis.parts import is_several
 from apis.problems import Forbidden, Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Record
@@ -18,6 +19,7 @@ from manager.reconcile.live import LiveReader, read_metadata, resource_of
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.sources import Inputs
 from manager.reconcile.succession import with_succession
+from policy.kube.contents import has_data
 from policy.plan.batching import is_among
 from policy.plan.decide import Item
 from policy.plan.former_hooks import sparing_hooks
@@ -84,6 +86,26 @@ def unresolved_shared(plan_ctx: PlanContext, intent: Intent, rendering: Renderin
     return frozenset(key for key in shared if key in rendering.noted or not _is_known(rendering, intent, plan_ctx, records[key]))
 
 
+def kept_for_other_units(rendering: Rendering, records: RecordIndex) -> set[Key]:
+    """The rendered targets that a failure in another unit keeps too. They must not become the targets of one unit alone.
+
+    A failed item keeps those that it shares. A unit that fails as a whole keeps only data, because it may never have shared them.
+    """
+    kept = set()
+    for key, target in rendering.desired.items() if rendering.problems else ():
+        record = records.get(key)
+        if record is None or target.unit in (record.unit, SHARED):
+            continue
+        has_failed_item = is_several(target.item) and rendering.failed_items.keep(record)
+        if has_failed_item or (has_data(record) and _has_failed_unit(rendering, record)):
+            kept.add(key)
+    return kept
+
+
+def _has_failed_unit(rendering: Rendering, record: Record) -> bool:
+    return bool(rendering.unknown) if record.unit == SHARED else record.unit in rendering.unknown
+
+
 def _is_known(rendering: Rendering, intent: Intent, plan_ctx: PlanContext, record: Record) -> bool:
     """Whether the target is certainly no longer rendered. That is unknown after an error in its item, its unit or a Tenant."""
     if plan_ctx.tenancy.unclear and intent.scope.kind in WITH_TENANTS:
@@ -96,7 +118,7 @@ def _is_known(rendering: Rendering, intent: Intent, plan_ctx: PlanContext, recor
         return False
     if has_unknown_unit(record, intent):
         return not rendering.problems
-    return not rendering.unknown if record.unit == SHARED else record.unit not in rendering.unknown
+    return not _has_failed_unit(rendering, record)
 
 
 def _is_requested(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> bool:

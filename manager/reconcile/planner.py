@@ -15,7 +15,7 @@ from manager.kube.interfaces import Actor, Resource
 from manager.reconcile.desired import Rendering, render
 from manager.reconcile.detours import without_detours
 from manager.reconcile.live import resource_of
-from manager.reconcile.observe import observe_records, observe_targets, unresolved_shared
+from manager.reconcile.observe import kept_for_other_units, observe_records, observe_targets, unresolved_shared
 from manager.reconcile.peers import Peers
 from manager.reconcile.plan_context import PlanContext, PlanRequest, UnitProblem, frozen_units
 from manager.reconcile.predecessor import read_predecessor
@@ -115,7 +115,8 @@ async def plan_units(
         return inputs, await render(plan_ctx, inputs, intent, owner, units, records, request.now)
 
     inputs, rendering = await (plan_ctx.memory.run(rendered, _rewinding(reads)) if plan_ctx.memory else rendered())
-    rendering.desired = desired = as_shared(rendering.desired, records, frozen, whole=request.units is None)
+    kept = kept_for_other_units(rendering, records)
+    rendering.desired = desired = as_shared(rendering.desired, records, frozen, whole=request.units is None, kept=kept)
     # The index does not show Capsule's field managers, and a target that is about to be frozen is never repaired later.
     unindexed = owner.predecessor or (owner.final and is_restored(parent))
     fresh = request.fresh.union(desired if unindexed else desired.keys() & records.keys() if owner.final else ())

@@ -1,7 +1,7 @@
 """Decides how many units of a large parent are planned at a time, and whether their plan is independent of the other units."""
 
 import sys
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Set
 from dataclasses import replace
 from itertools import islice, pairwise
 
@@ -80,14 +80,19 @@ def adds_target(decision: Decision) -> bool:
     return decision.writes and item.desired is not None and (item.record is None or not item.record.uid)
 
 
-def as_shared(desired: dict[Key, Desired], records: RecordIndex, frozen: frozenset[str], *, whole: bool) -> dict[Key, Desired]:
-    """Mark a target as shared if it also belongs to a unit that is not rendered now: a frozen one, or one outside this plan."""
-    if whole and not frozen:
+def as_shared(
+    desired: dict[Key, Desired], records: RecordIndex, frozen: frozenset[str], *, whole: bool, kept: Set[Key] = frozenset()
+) -> dict[Key, Desired]:
+    """Mark a target as shared if it also belongs to a unit that is not rendered now: a frozen one, or one outside this plan.
+
+    The `kept` targets also belong to a unit that has failed.
+    """
+    others = frozenset() if whole and not frozen else frozen | {SHARED}
+    if not others and not kept:
         return desired
-    others = frozen | {SHARED}
     marked = dict(desired)
     for key, target in desired.items():
-        if key in records and records[key].unit in others:
+        if key in kept or (key in records and records[key].unit in others):
             tenant = target.tenant if target.tenant == records[key].tenant else ""
             item = target.item if target.item == records[key].item else shared_by(target, (target.item, records[key].item))
             marked[key] = replace(target, unit=SHARED, tenant=tenant, item=item)

@@ -1,5 +1,7 @@
 """Whether a target that was not rendered is certainly unwanted."""
 
+from dataclasses import replace
+
 import pytest
 
 from apis.intent import ScopeKind
@@ -7,7 +9,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import SHARED
 from manager.reconcile.desired import Rendering
-from manager.reconcile.observe import _is_known, unresolved_shared
+from manager.reconcile.observe import _is_known, kept_for_other_units, unresolved_shared
 from manager.reconcile.plan_context import UnitProblem
 from policy.record_index import RecordIndex
 from tests.policy.test_tenancy import intent
@@ -43,3 +45,24 @@ def test_any_problem_keeps_a_target_whose_unit_was_lost_with_the_inventory(probl
 def test_a_target_of_several_units_is_kept_if_a_failure_may_concern_it(rendering, kept):
     records = RecordIndex({found.key: found for found in (record(unit=SHARED), record(want("single", unit=PROBLEM.unit)))})
     assert unresolved_shared(Scene().plan_ctx, intent(), rendering, records) == kept
+
+
+@pytest.mark.parametrize(
+    ("kind", "item", "unit", "failed", "kept"),
+    [
+        pytest.param("PersistentVolumeClaim", "", SHARED, "unit", True, id="shared data"),
+        pytest.param("PersistentVolumeClaim", "", PROBLEM.unit, "unit", True, id="data of the failed unit"),
+        pytest.param("PersistentVolumeClaim", "", "lunar-dev", "unit", False, id="data of a third unit"),
+        pytest.param("Secret", "*", SHARED, "unit", False, id="no data"),
+        pytest.param("Secret", "*", SHARED, "item", True, id="shared with the failed item"),
+        pytest.param("Secret", "*", "solar-dev", "item", False, id="shared inside one unit"),
+        pytest.param("Secret", "Pod solar-dev/a", SHARED, "item", False, id="of one item"),
+    ],
+)
+def test_a_target_that_one_unit_still_renders_stays_shared_with_a_failed_one(kind, item, unit, failed, kept):
+    new, target = want("new"), replace(want(kind=kind), item=item)
+    rendering = Rendering({new.key: new, target.key: target}, [PROBLEM], {PROBLEM.unit} if failed == "unit" else set())
+    if failed == "item":
+        rendering.failed_items.targets.add(target.key)
+    records = RecordIndex({target.key: record(target, unit=unit)})
+    assert kept_for_other_units(rendering, records) == ({target.key} if kept else set())

@@ -62,11 +62,13 @@ class World:
 
 
 def generate(seed):
-    """A history of 16 bursts."""
+    """A history of 16 bursts. With an odd seed, the items of both namespaces share a target from the start."""
     random = Random(seed)
 
     def step():
         (kind,) = random.choices(list(STEPS), weights=(12, 1, 6, 1))
         return (kind, *map(random.choice, STEPS[kind]))
 
-    return [tuple(step() for _ in range(random.choice((1, 1, 1, 3)))) for _ in range(16)]
+    sharing = (("toggle", COMMON), ("toggle", CENTRAL), *(("item", space, "x", "1") for space in SPACES))
+    bursts = [tuple(step() for _ in range(random.choice((1, 1, 1, 3)))) for _ in range(16)]
+    return [sharing, *bursts[1:]] if seed % 2 else bursts

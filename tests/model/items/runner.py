@@ -75,7 +75,7 @@ class _Cluster:
             yield f"{key} must exist"
         for key, live in found.items():
             if key not in expected:
-                if not (key[1] == COMMON and failed):  # the inventory does not list the items of a shared target
+                if not (key[1] == COMMON and failed):  # while one fails, a shared target also lists its former items
                     yield f"{key} must not exist"
             elif live["data"] != {"v": expected[key][0]}:
                 yield f"{key} must have {expected[key][0]}"

@@ -13,6 +13,7 @@ from tests.scenario.removal.manifests import (
     distribute,
     exists,
     for_tenant,
+    namespace,
     reports,
     subjects,
 )
@@ -164,3 +165,27 @@ def test_shared_data_needs_a_confirmation_after_its_careful_parent_has_left(stag
     stage.api.delete(other)
     confirm(stage, other, "an earlier parent")
     deleted(stage, claim(namespace=space))
+
+
+@pytest.mark.e2e
+def test_shared_data_stays_for_a_failed_namespace_after_the_other_has_dropped_it(stage):
+    spaces = [stage.namespace(name) for name in "ab"]
+    failing, dropping = (stage.create(config_map("settings", {"shared": "yes"}, space)) for space in spaces)
+    shared = namespace(stage, "shared")
+    query = {"index": "settings", "apiVersion": "v1", "kind": "ConfigMap", "name": "settings"}
+    template = f"{{% if context.settings[0].data.shared %}}{yaml.safe_dump_all([shared, config_map('own', {})])}{{% endif %}}"
+    one = group(template=template, context={"resources": [query]}, namespaceNames={"include": spaces})
+    manager = stage.manager()
+    stage.ready(parent := stage.global_resource("p", one, scope="AllNamespaces"))
+
+    stage.api.merge_patch(failing, {"data": {"shared": None}}).expect(200)
+    stage.ready(parent, "False")
+    stage.api.merge_patch(dropping, {"data": {"shared": ""}}).expect(200)
+    stage.gone(config_map("own", None, spaces[1]))
+    later(manager, minutes=3)
+    assert exists(stage, shared)
+
+    stage.api.merge_patch(failing, {"data": {"shared": ""}}).expect(200)
+    reports(stage, parent, "SourcePending")
+    later(manager, minutes=3)
+    deleted(stage, shared)
