@@ -8,7 +8,6 @@ from functools import partial
 from apis.intent import Intent, ScopeKind
 from apis.kind import EVERY, Parent, parents
 from apis.meta import Key, Manifest
-from apis.parts import is_several
 from apis.problems import Forbidden, Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Record
@@ -96,8 +95,7 @@ def kept_for_other_units(rendering: Rendering, records: RecordIndex) -> set[Key]
         record = records.get(key)
         if record is None or target.unit in (record.unit, SHARED):
             continue
-        has_failed_item = is_several(target.item) and rendering.failed_items.keep(record)
-        if has_failed_item or (has_data(record) and _has_failed_unit(rendering, record)):
+        if rendering.failed_items.share(record, target) or (has_data(record) and _has_failed_unit(rendering, record)):
             kept.add(key)
     return kept
 

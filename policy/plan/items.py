@@ -53,6 +53,19 @@ class FailedItems:
             return record.item in self._units
         return _overlaps(self._units.get(record.item, set()), record.unit)
 
+    def share(self, record: Record, target: Desired) -> bool:
+        """Whether a rendered target also belongs to a failed item."""
+        return self._items.may_overlap(target.item) and self.keep(record) and not _changes_access(record, target)
+
+
+def _is_access(record: Record) -> bool:
+    return not has_data(record) and (grants_access(record.key) or record.key.kind == "Secret")
+
+
+def _changes_access(record: Record, target: Desired) -> bool:
+    """A failed item must not keep access that it has never granted."""
+    return _is_access(record) and target.digest != record.payload
+
 
 class _FailedGroup(NamedTuple):
     group: Group
@@ -68,7 +81,7 @@ class _FailedGroup(NamedTuple):
         least = Mention.POSSIBLE if has_data(record) or record.item else Mention.PATTERN
         if not may_reach or self.mentions(key) < least:
             return False
-        if has_data(record) or not (grants_access(key) or key.kind == "Secret"):
+        if not _is_access(record):
             return True
         if self.mentions(key) >= Mention.PATTERN and not self.digests.isdisjoint(listed_digests(record.item)):
             return True
@@ -127,6 +140,8 @@ def without_rivals(
         has_failed_owner = bool(record and record.item and record.item not in by_item and failed.keep(record))
         candidates = {item: found for item, found in by_item.items() if not _takes_data(found[0], record)}
         winners = _winners(candidates, record, has_failed_owner=has_failed_owner)
+        if record and winners and _changes_access(record, by_item[min(winners)][0]):
+            has_failed_owner = False
         stays_shared = record is not None and is_several(record.item) and len(by_item) > 1
         is_shared = len(winners) > 1 or has_failed_owner or stays_shared
         sharers = [*winners, record.item] if record and has_failed_owner else list(winners)

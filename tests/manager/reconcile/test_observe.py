@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import ScopeKind
+from apis.intent import Group, ScopeKind
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import SHARED
@@ -56,13 +56,15 @@ def test_a_target_of_several_units_is_kept_if_a_failure_may_concern_it(rendering
         pytest.param("Secret", "*", SHARED, "unit", False, id="no data"),
         pytest.param("Secret", "*", SHARED, "item", True, id="shared with the failed item"),
         pytest.param("Secret", "*", "solar-dev", "item", False, id="shared inside one unit"),
-        pytest.param("Secret", "Pod solar-dev/a", SHARED, "item", False, id="of one item"),
+        pytest.param("Secret", "Pod solar-dev/a", SHARED, "item", False, id="of another item"),
+        pytest.param("Secret", "Pod sources/failed", SHARED, "item", True, id="its item fails in another unit"),
     ],
 )
 def test_a_target_that_one_unit_still_renders_stays_shared_with_a_failed_one(kind, item, unit, failed, kept):
     new, target = want("new"), replace(want(kind=kind), item=item)
     rendering = Rendering({new.key: new, target.key: target}, [PROBLEM], {PROBLEM.unit} if failed == "unit" else set())
     if failed == "item":
+        rendering.failed_items.add(PROBLEM.unit, "Pod sources/failed", Group("g"))
         rendering.failed_items.targets.add(target.key)
     records = RecordIndex({target.key: record(target, unit=unit)})
     assert kept_for_other_units(rendering, records) == ({target.key} if kept else set())

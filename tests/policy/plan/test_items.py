@@ -90,6 +90,18 @@ def test_a_failed_item_keeps_no_shared_secret_that_its_template_has_dropped(kind
     assert failing(A, of=of).keep(shared) is kept
 
 
+@pytest.mark.parametrize(
+    ("kind", "value", "shares"), [("Secret", "old", True), ("Secret", "new", False), ("ConfigMap", "new", True)]
+)
+def test_a_failed_item_does_not_share_the_access_that_another_item_has_changed(kind, value, shares):
+    failed = failing(A, of=replace(group(), targets=({"kind": kind, "metadata": {"name": "x-d"}},)))
+    old, new = (replace(want("x-d", kind=kind, body={"data": {"v": v}}), item=B) for v in ("old", value))
+    shared = record(old, item=several([A, B]))
+    [accepted], _ = without_rivals([new], {shared.key: shared}, failed)
+    assert accepted.item == (shared.item if shares else B)
+    assert failed.share(shared, replace(new, item=shared.item)) is shares
+
+
 def test_a_failed_item_keeps_an_earlier_target_in_its_central_namespace():
     failed = failing(A, of=group(namespace="central"))
     assert [failed.keep(record(want("a-d", namespace=name, unit=name))) for name in ("central", "other")] == [True, False]

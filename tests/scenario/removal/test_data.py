@@ -183,6 +183,8 @@ def test_shared_data_stays_for_a_failed_namespace_after_the_other_has_dropped_it
     stage.api.merge_patch(dropping, {"data": {"shared": ""}}).expect(200)
     stage.gone(config_map("own", None, spaces[1]))
     later(manager, minutes=3)
+    stage.ready(stage.edit(parent, resyncPeriod="1h"), "False")
+    assert "SourcePending" not in str(stage.read(parent)["status"])
     assert exists(stage, shared)
 
     stage.api.merge_patch(failing, {"data": {"shared": ""}}).expect(200)
