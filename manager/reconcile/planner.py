@@ -155,9 +155,8 @@ def with_item_changes(
     if intent.rollout is None or not any(group.for_each for group in intent.groups):
         return plan
     failed = (problem.part for problem in problems if problem.item)
-    return with_item_edits(
-        plan, digests, parent.generation, failed, selection_digests(intent), CurrentGroups(intent).is_immediate
-    )
+    is_immediate = CurrentGroups(intent).is_or_was_immediate
+    return with_item_edits(plan, digests, parent.generation, failed, selection_digests(intent), is_immediate)
 
 
 def _prunes_for_others(plan: Plan, intent: Intent, request: PlanRequest) -> bool:

@@ -76,3 +76,7 @@ class CurrentGroups:
         if paces := self._paces_by_copy.get((record.ref.kind, record.ref.name)):
             return Pace.IMMEDIATE in paces
         return self._paces_by_id.get(record.group_id) == {Pace.IMMEDIATE}
+
+    def is_or_was_immediate(self, record: Record) -> bool:
+        """Whether the target has `Immediate` in its present group, or had it at its last apply."""
+        return record.policy.rollout is Pace.IMMEDIATE or self.is_immediate(record)

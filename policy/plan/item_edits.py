@@ -5,7 +5,7 @@ from dataclasses import replace
 from functools import cached_property
 from typing import NamedTuple
 
-from apis.intent import Group, Intent, Pace, Query, Scope
+from apis.intent import Group, Intent, Query, Scope
 from apis.meta import Key, Manifest
 from apis.parts import is_several, is_shared_with_spec, listed_digests
 from apis.record import SHARED, Record
@@ -106,7 +106,6 @@ def with_item_edits(
     """Set `skips_wave` for the targets of the items that have left, and for the access that an item may have withdrawn.
 
     The previous spec is not stored, so only the present one can end that access. `failed` has the parts that it cannot render.
-    `is_immediate` answers for the present groups.
     """
     edits = _Edits(plan, digests, generation, PartIndex(failed), selections, is_immediate)
     return plan.having(map(edits.marked, plan.decisions))
@@ -157,8 +156,7 @@ class _Edits:
 
     def _ends_immediate_secret(self, record: Record, versions: list[ItemDigest]) -> bool:
         """Such a Secret waits only as the old name of another one. A change of its item ends that wait."""
-        is_immediate = record.policy.rollout is Pace.IMMEDIATE or self._is_immediate(record)
-        if not (is_immediate and record.item_digest and is_item_secret(record)):
+        if not (self._is_immediate(record) and record.item_digest and is_item_secret(record)):
             return False
         before = ItemDigest.parse(record.item_digest)
         if not versions:

@@ -147,15 +147,12 @@ class Waiting:
         has_new_tenant = record is not None and record.tenant not in ("", desired.tenant)
         return not has_new_tenant
 
-    def _is_immediate(self, record: Record) -> bool:
-        return record.policy.rollout is Pace.IMMEDIATE or self.current_groups.is_immediate(record)
-
     def _removal_waits(self, record: Record, *, skips_wave: bool) -> bool:
         tenant_has_left = bool(record.tenant) and record.tenant not in self.tenants
         if tenant_has_left:
             return False
         is_access = grants_access(record.key) or (skips_wave and is_item_secret(record))
-        if is_replaced(record) and not is_access and self._is_immediate(record):
+        if is_replaced(record) and not is_access and self.current_groups.is_or_was_immediate(record):
             return True  # the targets that wait for their wave may still use the old name
         if skips_wave or self.current_groups.is_immediate(record):
             return False

@@ -4,13 +4,14 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Engine, Group, NameFilter, Pace, Query, Scope, ScopeKind
+from apis.intent import Engine, Group, Intent, NameFilter, Pace, Query, Scope, ScopeKind
 from apis.parts import MAX_LISTED, several
 from apis.reasons import Reason
 from apis.record import SHARED
 from apis.selector import Requirement, Selector
 from policy.plan.changes import with_record
 from policy.plan.decision import Decision, Item, Verb
+from policy.plan.groups import CurrentGroups
 from policy.plan.item_edits import selection_digest, with_item_edits
 from policy.plan.order import Plan
 from policy.rollout.items import excuses, has_excuse, subject_of, with_deleted, with_new, with_outdated, with_shared
@@ -86,10 +87,15 @@ def test_data_waits_for_its_wave_after_its_item_has_left(kind, skips):
 )
 def test_an_immediate_secret_ends_with_a_change_of_its_item(fields, present, known, skips, immediate):
     stored = record(want(kind="Secret"), **{"item": ITEM, "item_digest": "f/1"} | fields)
+    policy = replace(stored.policy, rollout=Pace.IMMEDIATE)
+    group = Group("g", copies=(Query("", "v1", "Secret", name=stored.key.name),))
     if immediate == "record":
-        stored = replace(stored, policy=replace(stored.policy, rollout=Pace.IMMEDIATE))
+        stored = replace(stored, policy=policy)
+    else:
+        group = replace(group, policy=policy)
+    is_immediate = CurrentGroups(Intent((group,), SCOPE)).is_or_was_immediate
     plan = Plan(OWNER, (Decision(Item(stored.key, None, None, stored, known=known), Verb.REMOVE, Reason.DELETING),))
-    marked = with_item_edits(plan, {(PART, "g"): present} if present else {}, 7, (), {"s"}, lambda _: immediate == "group")
+    marked = with_item_edits(plan, {(PART, "g"): present} if present else {}, 7, (), {"s"}, is_immediate)
     assert marked.decisions[0].skips_wave is skips
 
 
