@@ -25,6 +25,7 @@ class World:
     flags: set = field(default_factory=set)
     items: dict = field(default_factory=dict)
     targets: dict = field(default_factory=dict)
+    shared: set = field(default_factory=set)  # the targets that have ever had several items
 
     def perform(self, kind, *words):
         """Change what a user changes."""
@@ -54,6 +55,12 @@ class World:
             self.targets[space, "-".join((*item, self.suffix))] = self.items[item], {item}
             if COMMON in self.flags:
                 self.targets.setdefault((space, COMMON), ("0", set()))[1].add(item)
+        self.shared |= {key for key, (_, items) in self.targets.items() if len(items) > 1}
+
+    def accept_removals(self, existing):
+        """A failed item need not keep a shared target that the spec has dropped."""
+        for key in () if COMMON in self.flags else self.shared - existing:
+            self.targets.pop(key, None)
 
     @property
     def suffix(self):

@@ -71,6 +71,7 @@ class _Cluster:
     def differences(self, uids):
         """The broken rules. It adds the UIDs of new targets to `uids`."""
         expected, failed, found = self.world.targets, self.world.having(*FAILING), self._targets()
+        self.world.accept_removals(found.keys())
         for key in sorted(expected.keys() - found.keys()):
             yield f"{key} must exist"
         for key, live in found.items():

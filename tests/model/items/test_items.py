@@ -17,6 +17,7 @@ REGRESSIONS = [
     "toggle unscoped + toggle central; item n1 x 1; item n1 x odd; toggle unscoped; item n1 y 1; item n1 x deleted",
     "toggle common; item n1 x 1 + item n1 y 1; item n1 x vague; item n1 y off; toggle renamed; item n1 x 2",
     "toggle common + toggle central + item n1 x 1 + item n2 x 1; item n1 x odd; item n2 x deleted; item n1 x deleted",
+    "toggle common + item n2 y 2 + item n2 x 1; item n2 x vague; toggle common",
 ]
 
 
