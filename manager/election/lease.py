@@ -191,6 +191,7 @@ class LeaseElector:
 
     async def stop(self) -> None:
         """Drain and release all shards, and end the thread. Raises the error of the thread, if it failed."""
+        await self._ready.wait()  # a signal may have cancelled `start`
         with suppress(RuntimeError):  # the thread has already ended, and `wait` reports why
             self._loop.call_soon_threadsafe(self._leave)
         await self.wait()

@@ -3,6 +3,7 @@
 import asyncio
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
@@ -129,6 +130,20 @@ async def test_single_replica_acquires_all_shards_and_releases_them():
     leases = [lease_of(lease) for lease in objects.objects(LEASES)]
     assert [(lease.name, lease.holder) for lease in leases] == [(f"copyhold-shard-{shard}", "") for shard in range(4)]
     assert not any(lease.outdated for lease in leases)
+
+
+async def test_a_replica_stops_even_if_its_start_was_cancelled(monkeypatch):
+    objects, may_run = Objects(LEASES), threading.Event()
+    main = LeaseElector._main
+    monkeypatch.setattr(LeaseElector, "_main", lambda self: may_run.wait() and main(self))
+    replica = Replica(kept(objects), "manager", "a", terms=QUICK)
+    starting = asyncio.create_task(replica.elector.start())
+    await asyncio.sleep(0)
+    starting.cancel()
+
+    asyncio.get_running_loop().call_soon(may_run.set)
+    await replica.elector.stop()
+    assert not any(lease_of(lease).holder for lease in objects.objects(LEASES))
 
 
 @pytest.mark.essential
