@@ -63,12 +63,7 @@ async def _remove_as_controller(ctx: ReconcileContext, state: ParentState, recor
         decision = decide(
             await with_successor(plan_ctx, parent, Item(key, None, live, record, held=held), ctx.clock.now()), owner
         )
-        options = ExecuteOptions(
-            ctx.cluster,
-            ctx.clock.now,
-            exists=plan_ctx.exists,
-            holds=lambda: ctx.scheduler.holds(parent.uid),
-        )
+        options = ExecuteOptions(ctx.cluster, ctx.clock.now, exists=plan_ctx.exists)
         outcome = await execute_one(options, owner, decision)
     except Problem:
         return Result()  # the record already reports why the ServiceAccount failed
