@@ -8,7 +8,6 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from policy.plan.apply_condition import identifiers
 
-_ITEM = re.compile(r"(?<![\w.])item(?!\w)")
 _STATUS = re.compile(r"(?<![\w.])item\.\??status\b")
 _CONTEXT = re.compile(r"(?<![\w.])context\.(\w+)\b(?!\()")
 _PLAIN_TEXT = re.compile(r"(?:^|[}%]\})[\w./-]*|//")  # `//` would start a comment in CEL
@@ -24,13 +23,16 @@ def templated_texts(query: Query) -> list[str]:
 
 def query_variables(query: Query) -> frozenset[str]:
     """The variables of `where` and of the templates, and some other words of these expressions."""
-    expressions = (_PLAIN_TEXT.sub(" ", text) for text in templated_texts(query))
-    return identifiers(query.where).union(*map(identifiers, expressions))
+    return identifiers(query.where) | _template_variables(query)
+
+
+def _template_variables(query: Query) -> set[str]:
+    return {name for text in templated_texts(query) for name in identifiers(_PLAIN_TEXT.sub(" ", text))}
 
 
 def depends_on_item(query: Query) -> bool:
     """Whether the result may differ between the items of the group's `forEach`."""
-    return "each" in identifiers(query.where) or any(map(_ITEM.search, templated_texts(query)))
+    return "each" in identifiers(query.where) or "item" in _template_variables(query)
 
 
 def query_problems(group: Group, path: str) -> list[Invalid]:
