@@ -116,6 +116,8 @@ class Targets(Objects):
 class Scene:
     """A cluster with the tenants of `WORLD`, and the contexts of a reconcile at `NOW`."""
 
+    scheduler = SingleCall
+
     def __init__(self):
         self.cluster = Targets()
         self.now = NOW
@@ -137,6 +139,11 @@ class Scene:
         )
         observer = Observer(event=lambda *event: self.events.append(event))
         self.ctx = ReconcileContext(self.cluster, Clock(lambda: self.now, lambda: 100.0), SingleCall(self.plan_ctx), observer)
+
+    def configure(self, **fields) -> None:
+        """Replace fields of the plan's context."""
+        self.plan_ctx = replace(self.plan_ctx, **fields)
+        self.ctx = replace(self.ctx, cluster=self.cluster, scheduler=self.scheduler(self.plan_ctx))
 
     async def _created_by(self, uid, key):
         return (uid, key) in self.created

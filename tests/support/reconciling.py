@@ -111,17 +111,13 @@ class Reconciling(Scene):
     """A scene with one Tenant. `current` is the state of the parent that was started last."""
 
     current: ParentState
+    scheduler = Watching
 
     def __init__(self, *namespaces: str):
         super().__init__()
         self.cluster: Applying = Applying()
-        self.ctx = replace(self.ctx, cluster=self.cluster)
         self.configure(reader=self.cluster, renderer=Literal(), schemas=Schemas(None), check_create=self.cluster.check_create)
         self.serve(*namespaces or [DEV])
-
-    def configure(self, **fields) -> None:
-        self.plan_ctx = replace(self.plan_ctx, **fields)
-        self.ctx = replace(self.ctx, scheduler=Watching(self.plan_ctx))
 
     def serve(self, *namespaces: str) -> None:
         """Only these namespaces belong to the Tenant."""

@@ -5,7 +5,6 @@ from typing import NamedTuple
 
 from apis.problems import Invalid
 from apis.reasons import Reason
-from manager.library.scheduler import SingleCall
 from manager.reconcile.desired import Rendering
 from manager.reconcile.live import resource_of
 from policy.plan.decide import decide
@@ -78,10 +77,6 @@ class RemovalScene(Scene):
         self.rendered_units = []
         self.configure(reader=self.cluster, check_create=self.cluster.check_create, records_of=self._records_of)
         monkeypatch.setattr("manager.reconcile.sample.render", self._render)
-
-    def configure(self, **fields):
-        self.plan_ctx = replace(self.plan_ctx, **fields)
-        self.ctx = replace(self.ctx, cluster=self.cluster, scheduler=SingleCall(self.plan_ctx))
 
     async def _records_of(self, other):
         return {recorded.key: recorded for recorded in self.inventories.get(other.uid, ())}
