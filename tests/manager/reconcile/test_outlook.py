@@ -2,19 +2,23 @@
 
 import asyncio
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
 from apis.problems import Invalid, Unavailable
 from apis.reasons import Reason
+from apis.record import Change
 from manager.common.plan_memory import PlanMemory
+from manager.reconcile import outlook
 from manager.reconcile.interruption import Interruption
 from manager.reconcile.outlook import revoke_overdue, revoking_if_slow
 from manager.transport.client import REVOKING
+from policy.plan.decision import Decision, Item, Verb
 from policy.plan.prune_budget import FLOOR, WINDOW, Pruned
 from policy.tenancy import tenancy
 from tests.policy.test_tenancy import space, tenant
-from tests.support.build import ME, OTHER, parent
+from tests.support.build import ME, OTHER, parent, record
 from tests.support.pruning import ACCOUNT, BINDING, ENDED, NOW
 from tests.support.reconciling import BROKEN, DEV, PROD, ROBOT, Reconciling, binding
 from tests.support.stage import config_map, group
@@ -296,3 +300,24 @@ async def test_a_binding_of_several_namespaces_stays_if_only_the_first_batch_ren
     scene.edit(resources=[group(SETTINGS), group(GLOBAL, namespaceSelector={"matchLabels": {"stage": "dev"}})])
     await queued(scene)
     assert scene.access("") == {"alice"}
+
+
+async def test_shared_removals_are_compared_with_the_items_of_all_batches(monkeypatch):
+    scene = Reconciling(DEV, PROD)
+    await scene.start(BOTH)
+    plan_units = outlook.plan_units
+
+    async def with_an_item(*arguments):
+        proposal = await plan_units(*arguments)
+        return replace(proposal, item_digests={(unit.key, "g"): "f/1" for unit in proposal.rendered})
+
+    monkeypatch.setattr(outlook, "plan_units", with_an_item)
+    monkeypatch.setattr(outlook, "with_item_changes", marking := Mock(wraps=outlook.with_item_changes))
+    await queued(scene)
+    assert marking.call_args.args[3].keys() == {(DEV, "g"), (PROD, "g")}
+
+
+def test_a_forecast_keeps_the_cause_of_a_removal_but_not_its_number():
+    planned = record(BINDING, change=Change(7, follows=True))
+    removal = Decision(Item(BINDING.key, None, None, planned), Verb.REMOVE, Reason.DELETING)
+    assert outlook._unnumbered(Mock(records={}), removal).item.record.change == Change(follows=True)

@@ -3,6 +3,7 @@
 import asyncio
 from contextlib import nullcontext
 from dataclasses import replace
+from itertools import cycle
 from types import SimpleNamespace
 from unittest.mock import AsyncMock, Mock
 
@@ -161,12 +162,12 @@ async def test_a_standby_replica_revokes_after_the_leader_has_had_its_time(repli
 
 @pytest.mark.parametrize(("leads", "standby"), [(True, False), (False, True), (False, False)])
 async def test_the_loop_survives_errors_and_only_a_standby_revokes_without_the_lease(replica, monkeypatch, leads, standby):
-    revoke = AsyncMock(side_effect=Unavailable("no response"))
+    revoke = AsyncMock(side_effect=cycle([KeyError, Unavailable("no response")]))
     search = AsyncMock(side_effect=KeyError)
     monkeypatch.setattr(LeftoverLoop, "revoke", revoke)
     monkeypatch.setattr(LeftoverLoop, "search", search)
     monkeypatch.setattr(leftovers, "log", Mock())
-    for delay in ("TICK", "FIRST_LIST", "LIST_PERIOD", "RETRY_DELAY"):
+    for delay in ("TICK", "FIRST_LIST", "RETRY_DELAY"):
         monkeypatch.setattr(leftovers, delay, 0)
     replica.loop.standby = standby
     replica.leases = {LEFTOVERS} if leads else set()
@@ -178,8 +179,8 @@ async def test_the_loop_survives_errors_and_only_a_standby_revokes_without_the_l
     with pytest.raises(asyncio.CancelledError):
         await running
 
-    assert (revoke.await_args_list.count(((replica,),)) > 1) is (leads or standby)
-    assert (search.await_args_list.count(((replica,),)) > 1) is leads
+    assert (revoke.await_args_list.count(((replica,),)) > 2) is (leads or standby)
+    assert search.await_args_list.count(((replica,),)) == leads  # the second search follows after LIST_PERIOD
     assert {call.args for call in replica.writing.call_args_list} == ({(LEFTOVERS,)} if leads else set())
 
 
