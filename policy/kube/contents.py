@@ -46,6 +46,11 @@ def grants_access(key: Key) -> bool:
     return key.group == "rbac.authorization.k8s.io"
 
 
+def is_access(key: Key, *, generated: bool) -> bool:
+    """Whether the deletion of a target ends access, and loses no data."""
+    return not generated and is_stateless(key) and (grants_access(key) or key.kind == "Secret")
+
+
 def is_binding(key: Key) -> bool:
     """Whether the object is a RoleBinding or a ClusterRoleBinding."""
     return grants_access(key) and key.kind.endswith("Binding")

@@ -6,10 +6,10 @@ from functools import cached_property
 from typing import NamedTuple
 
 from apis.intent import Group, Intent, Query, Scope
-from apis.meta import Key, Manifest
+from apis.meta import Key, Manifest, split_api_version
 from apis.parts import is_several, is_shared_with_spec, listed_digests
 from apis.record import SHARED, Record
-from policy.kube.contents import grants_access, has_data
+from policy.kube.contents import grants_access, has_data, is_access
 from policy.plan.changes import with_record
 from policy.plan.decision import Decision
 from policy.plan.order import Plan
@@ -31,14 +31,18 @@ class ItemDigest(NamedTuple):
     content: str = ""
     rendering: str = ""  # the last planned manifest of a role or a binding, or `@` and a generation that drops the target
     selection: str = ""  # `selection_digest` of the group that has selected the item, unless the parent writes the item
+    # These can also be compared after an edit of `forEach.status` or `forEach.apiVersion`.
+    kind: str = ""
+    revision: str = ""
+    status: str = ""  # only if the query reads it
 
     def __str__(self) -> str:
-        return "/".join(self)
+        return "/".join(self).rstrip("/")
 
     @classmethod
     def parse(cls, text: str) -> "ItemDigest":
         """A missing part is empty."""
-        return cls(*text.split("/", 3))
+        return cls(*text.split("/", len(cls._fields) - 1))
 
     @property
     def version(self) -> tuple[str, str]:
@@ -47,7 +51,10 @@ class ItemDigest(NamedTuple):
 
     def is_edit_of(self, earlier: "ItemDigest") -> bool:
         """Whether the item is known to have changed."""
-        return self.form == earlier.form and self.content != earlier.content
+        if self.form == earlier.form:
+            return self.content != earlier.content
+        statuses = {self.status, earlier.status} - {""}
+        return self.kind == earlier.kind and (self.revision != earlier.revision or len(statuses) > 1)
 
 
 def selection_digest(group: Group, scope: Scope) -> str:
@@ -67,7 +74,15 @@ def item_digest(query: Query, manifest: Manifest, selection: str = "") -> str:
     if query.kind.endswith("TenantResource"):
         manifest = manifest | {"status": None}
     form = digest_of([query.api_version, query.kind, query.status])[:4]
-    return str(ItemDigest(form, digest_of(manifest), selection=selection))
+    kind = digest_of([split_api_version(query.api_version)[0], query.kind])[:4]
+    status = digest_of(manifest.get("status"))[:8] if query.status else ""
+    return str(ItemDigest(form, digest_of(manifest), "", selection, kind, _revision(manifest), status))
+
+
+def _revision(manifest: Manifest) -> str:
+    """The API versions of a kind have different fields, but the same generation."""
+    metadata = manifest.get("metadata", {})
+    return digest_of(metadata if "generation" in metadata else manifest | {"apiVersion": None, "status": None})[:8]
 
 
 def recorded_digest(item: str, target: Key, payload: str, *, in_waves: bool) -> str:
@@ -79,7 +94,7 @@ def recorded_digest(item: str, target: Key, payload: str, *, in_waves: bool) -> 
 
 def is_item_secret(record: Record) -> bool:
     """Whether a target is a Secret of an item, and its removal ends access without a loss of data."""
-    return bool(record.item) and record.key.kind == "Secret" and not has_data(record)
+    return bool(record.item) and record.key.kind == "Secret" and is_access(record.key, generated=record.generated)
 
 
 def by_part(digests: ItemDigests) -> dict[str, list[ItemDigest]]:
@@ -207,6 +222,9 @@ class _Edits:
             return [found[own.version]]
         if not listed_digests(target.item) and self._had_selected(target):  # an item of another kind is unlikely to share it
             return [each for each in found.values() if each.form == own.form]
+        if all(each.form != own.form for each in found.values()):
+            unchanged = [each for each in found.values() if each.revision == own.revision and not each.is_edit_of(own)]
+            return unchanged or list(found.values())
         return list(found.values())
 
     def _by_version(self, record: Record) -> dict[tuple[str, str], ItemDigest]:

@@ -32,6 +32,22 @@ def test_only_an_edit_of_its_access_takes_an_item_ahead_of_its_wave(stage):
     assert users(stage, "y", b) == ["bob"]
 
 
+@pytest.mark.e2e
+def test_an_edit_of_an_item_is_recognized_while_its_query_begins_to_read_the_status(stage):
+    a, b = spaces = [stage.namespace(name) for name in "ab"]
+    _, edited, _ = (item(stage, name, space, v="bob") for name, space in (("x", a), ("x", b), ("y", b)))
+    manager = stage.manager()
+    stage.ready(parent := distribute(stage, each(stage, binding("{{ item.data.v }}")), *spaces))
+
+    manager.stop()
+    change(stage, edited, v="carol")
+    edit(stage, parent, each(stage, binding("{{ item.data.v }}", "new"), status=True), spaces, rollout=SLOWLY)
+    manager.start()
+    eventually(lambda: users(stage, "x", b) == ["carol", "new"])
+    manager.idle()
+    assert users(stage, "y", b) == ["bob"]
+
+
 @pytest.mark.e2e(but="rules-x")
 @pytest.mark.parametrize(("field", "name"), [*((field, "x") for field in ACCESS), ("subjects", "renamed")])
 def test_the_access_that_an_item_withdraws_ends_before_its_wave(stage, field, name):

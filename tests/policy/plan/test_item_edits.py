@@ -283,3 +283,10 @@ def test_a_deselected_item_is_replaced_in_the_record_by_one_of_its_kind():
     plan = Plan(OWNER, (role("f/1/p/t", None, item=several(MANY)),))
     [decision] = with_item_edits(plan, {(PART, "g"): "f/2//s", (f"{PART}z", "h"): "a/3//u"}, 7).decisions
     assert decision.item.record.item_digest == "f/2/@7/s"
+
+
+@pytest.mark.parametrize(("revision", "skips"), [("r1", False), ("r2", True)])
+def test_a_shared_role_is_compared_with_its_recorded_item_after_an_edit_of_the_query(revision, skips):
+    present = {(f"solar-dev|{item}", "g"): f"g/{own}//s/k/{own}" for item, own in zip(TWO, (revision, "other"), strict=True)}
+    plan = Plan(OWNER, (role("f/1/p/t/k/r1", None, item=several(TWO)),))
+    assert with_item_edits(plan, present, 7, selections={"s"}).decisions[0].skips_wave is skips

@@ -99,7 +99,6 @@ def test_a_failed_item_does_not_share_the_access_that_another_item_has_changed(k
     shared = record(old, item=several([A, B]))
     [accepted], _ = without_rivals([new], {shared.key: shared}, failed)
     assert accepted.item == (shared.item if shares else B)
-    assert failed.share(shared, replace(new, item=shared.item)) is shares
 
 
 def test_a_failed_item_keeps_an_earlier_target_in_its_central_namespace():
@@ -220,11 +219,29 @@ def test_a_failed_item_keeps_the_data_of_its_former_unit_after_a_change_to_scope
     assert failed.keep(record(want(kind="PersistentVolumeClaim", unit="solar-dev"), item=A)) is kept
 
 
-@pytest.mark.parametrize(("edit", "edited"), [({}, True), ({"status": True}, False), ({"api_version": "v2"}, False)])
-def test_an_edit_of_the_query_is_no_edit_of_its_items(edit, edited):
-    query = Query("", "v1", "Secret")
-    after = ItemDigest.parse(item_digest(replace(query, **edit), {"a": 2}))
-    assert after.is_edit_of(ItemDigest.parse(item_digest(query, {"a": 1}))) is edited
+V2 = {"api_version": "v2"}
+
+
+@pytest.mark.parametrize(
+    ("metadata", "query", "shown", "edited"),
+    [
+        ({}, {}, {}, False),
+        ({}, {}, {"spec": 2}, True),
+        ({}, {"status": False}, {"status": None}, False),
+        ({}, {"status": False}, {"status": None, "spec": 2}, True),
+        ({}, V2, {"apiVersion": "v2"}, False),
+        ({}, V2, {"status": 2}, True),
+        ({"generation": 1}, V2, {"spec": "converted"}, False),
+        ({"generation": 1}, V2, {"metadata": {"generation": 2}}, True),
+        ({"generation": 1}, V2, {"metadata": {"generation": 1, "labels": {"a": "b"}}}, True),
+        ({}, {"kind": "Pod"}, {"spec": 2}, False),
+        ({}, {"api_version": "example.com/v1"}, {"spec": 2}, False),
+    ],
+)
+def test_an_edit_of_an_item_is_told_from_one_of_its_query(metadata, query, shown, edited):
+    first, manifest = Query("", "v1", "Service", status=True), {"apiVersion": "v1", "metadata": metadata, "spec": 1, "status": 1}
+    after = ItemDigest.parse(item_digest(replace(first, **query), manifest | shown))
+    assert after.is_edit_of(ItemDigest.parse(item_digest(first, manifest))) is edited
     assert not after.is_edit_of(ItemDigest.parse(""))
 
 
@@ -262,3 +279,11 @@ def test_an_item_from_outside_the_unit_shares_a_role_like_the_spec(digest, with_
     renderings = [replace(role, item=A, item_digest="f/1"), replace(role, item=B, item_digest=digest)]
     accepted, _ = without_rivals(renderings, {}, FailedItems())
     assert [is_shared_with_spec(each.item) for each in accepted] == [with_spec] * 2
+
+
+@pytest.mark.parametrize("failed", [(), (A,)])
+def test_a_shared_target_forgets_its_former_items_unless_one_has_failed(failed):
+    old, present = rendering(B, "old"), [B, f"{B}2"]
+    records = {old.key: record(old, item=several([A, *present]))}
+    winners, _ = without_rivals([rendering(item, "old") for item in present], records, failing(*failed))
+    assert {each.item for each in winners} == {several([*failed, *present])}
