@@ -75,7 +75,12 @@ def listed_digests(item: str) -> frozenset[str]:
     """A digest for each item that a name stands for. The set is empty for more than `MAX_LISTED` items."""
     if is_several(item):
         return frozenset(item_key(item).name.split(".")) - {""}
-    return frozenset({blake2b(item.encode(), digest_size=4).hexdigest()})
+    return frozenset({digest_of_item(item)})
+
+
+def digest_of_item(item: str) -> str:
+    """A short digest of the name of one item."""
+    return blake2b(item.encode(), digest_size=4).hexdigest()
 
 
 def item_key(item: str) -> Key:

@@ -68,6 +68,7 @@ class Record:
     baseline: str = ""  # during a rollout: `payload` before its start (`policy.rollout.baseline`)
     item: str = ""  # the item of `forEach` that it was rendered for (`apis.parts`)
     item_digest: str = ""  # `ItemDigest`, if the item belongs to the unit
+    sharers: str = ""  # the units and items that share a role, a binding or a Secret (`policy.plan.sharers`)
 
     @property
     def key(self) -> Key:

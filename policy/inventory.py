@@ -102,6 +102,7 @@ def _item(record: Record, limit: int) -> Manifest:
         resourceGroup=record.group_id,
         item=record.item,
         itemDigest=record.item_digest,
+        sharers=record.sharers,
         basis=record.basis,
         generated=record.generated,
         original=record.original,
@@ -162,6 +163,7 @@ def _record_of(item: Manifest) -> Record:
         pending=status.get("pending", False),
         payload=text("payload", ""),
         item_digest=text("itemDigest", ""),
+        sharers=text("sharers", ""),
         baseline=text("baseline", ""),
         fields=text("fields", ""),
         seen=parse_seen(text("seen", "")),
@@ -343,7 +345,7 @@ _COLUMNS = (
     *("ref.name", "uid", "payload", "fields", "seen", "last_apply", "gone"),
 )
 
-_SPARSE = {"notes": "note", "people": "people", "baselines": "baseline", "itemDigests": "item_digest"}
+_SPARSE = {"notes": "note", "people": "people", "baselines": "baseline", "itemDigests": "item_digest", "sharers": "sharers"}
 """The texts that few records have, by their keys in a shard."""
 
 

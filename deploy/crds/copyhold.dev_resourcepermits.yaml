@@ -284,6 +284,10 @@ spec:
                     itemDigest:
                       description: A digest of that item, with which a rollout recognises its edits.
                       type: string
+                    sharers:
+                      description: 'For a role, a binding or a Secret that up to 100 namespaces, Tenants or items render:
+                        the scope, and then each of them. An item appears as a digest.'
+                      type: string
                     basis:
                       description: 'Present if sources decide whether the target is rendered: `shared`, or a digest of the
                         inputs outside its namespace.'

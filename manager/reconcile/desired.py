@@ -29,6 +29,7 @@ from policy.plan.items import FailedItems, check_namespace, without_rivals
 from policy.plan.order import distinct
 from policy.plan.placement import KindInfo, Place, check_document, place
 from policy.plan.prune_budget import is_blocked
+from policy.plan.sharers import Sharers
 from policy.ssa.lineage import NO_LINEAGE, Lineage
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
@@ -49,16 +50,20 @@ class Rendering:
     failed: dict[str, Problem] = field(default_factory=dict)  # the units that could not be rendered at all
     observed: dict[Key, Live | None] = field(default_factory=dict)  # the live state on which a manifest depends
     failed_items: FailedItems = field(default_factory=FailedItems)
+    sharers: Sharers = field(default_factory=Sharers)
+    unmerged: list[Desired] = field(default_factory=list)  # each accepted rendering, with its own unit and item
 
     def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None, group: GroupRef = NO_GROUP) -> None:
         """Record a problem. The desired targets of this unit are then not fully known."""
         self.problems.append(UnitProblem(unit, problem, source, ref, group))
         self.unknown.add(unit)
+        self.sharers.fail(unit)
 
     def fail_item(self, unit: str, item: str, group: Group, ref: GroupRef, problem: Problem) -> None:
         """Record the problem of one item. The other targets of its unit are still known."""
         self.problems.append(UnitProblem(unit, problem, ref.path, group=ref, item=item))
         self.failed_items.add(unit, item, group)
+        self.sharers.fail(unit, item)
 
 
 async def render(
@@ -71,7 +76,7 @@ async def render(
     now: datetime,
 ) -> Rendering:
     """Render all groups for these units. Of the units in `inputs.only_items`, only those items are rendered."""
-    result = Rendering(failed_items=FailedItems(intent))
+    result = Rendering(failed_items=FailedItems(intent), sharers=Sharers(intent.scope.kind))
     groups = list(zip(intent.groups, group_refs(intent), strict=True))
     subjects = [
         Subject(unit, group, ref)
@@ -92,9 +97,11 @@ async def render(
             documents += _with_places(inputs, owner, origin, answer, independent[origin.subject.ref.path])
 
     by_path = {ref.path: group for group, ref in groups}
-    targets = await _to_targets(plan_ctx, documents, result, records, by_path)
+    result.unmerged = targets = await _to_targets(plan_ctx, documents, result, records, by_path)
     if any(group.for_each for group in intent.groups):
         targets, refused = without_rivals(targets, records, result.failed_items)
+        rivals = {(target.key, target.item) for target, _ in refused}
+        result.unmerged = [target for target in result.unmerged if (target.key, target.item) not in rivals]
         for target, problem in refused:
             result.failed_items.targets.add(target.key)
             result.fail_item(target.unit, target.item, by_path[target.groups[0].path], target.groups[0], problem)
@@ -115,6 +122,7 @@ def _note_answer(result: Rendering, inputs: Inputs, origin: Origin, answer: Answ
     for key, problem in origin.undecided:
         result.problems.append(UnitProblem(unit.key, problem, ref.path, group=ref, item=item, only=key))
         result.failed_items.targets.add(key)
+        result.sharers.fail(unit.key, item, key)
 
     if isinstance(answer, RenderedInstance):
         _record_instance(result, unit, answer, ref)

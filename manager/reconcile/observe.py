@@ -5,7 +5,6 @@ from dataclasses import replace
 from datetime import datetime
 from functools import partial
 
-from apis.intent import Intent, ScopeKind
 from apis.kind import EVERY, Parent, parents
 from apis.meta import Key, Manifest
 from apis.problems import Forbidden, Problem
@@ -18,17 +17,15 @@ from manager.reconcile.live import LiveReader, read_metadata, resource_of
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.sources import Inputs
 from manager.reconcile.succession import with_succession
-from policy.kube.contents import has_data
+from manager.reconcile.unresolved import is_known
 from policy.plan.batching import is_among
 from policy.plan.decide import Item
 from policy.plan.former_hooks import sparing_hooks
-from policy.plan.items import has_left_tenant
-from policy.plan.mentions import has_unknown_unit
 from policy.plan.restored_instances import earlier_instance, may_be_restored
 from policy.record_index import RecordIndex
 from policy.ssa.ownership import Live, observe
 from policy.ssa.payload import Desired
-from policy.tenancy import WITH_TENANTS, lacks_tenant, terminating
+from policy.tenancy import terminating
 
 
 async def observe_targets(
@@ -45,10 +42,11 @@ async def observe_targets(
     hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
     keys = records.of(None if request.frozen else request.units)
     unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.noted]
-    known = partial(_is_known, rendering, inputs.intent, plan_ctx)
+    known = partial(is_known, rendering, inputs.intent, plan_ctx.tenancy)
     leaving = (sparing_hooks(record, hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
     return staying + await gathered(
-        _unrendered_item(live_reader, parent, record, known=known(record), request=request) for record in leaving
+        _unrendered_item(live_reader, parent, rendering.sharers.narrowed(record), known=known(record), request=request)
+        for record in leaving
     )
 
 
@@ -77,46 +75,6 @@ async def _with_earlier_instance(live_reader: LiveReader, parent: Parent, item: 
     except Problem as problem:
         return replace(item, condition=await live_reader.explain(problem))
     return replace(item, restored=earlier_instance(found, item.record, parent, live_reader.exists, now) if found else None)
-
-
-def unresolved_shared(plan_ctx: PlanContext, intent: Intent, rendering: Rendering, records: RecordIndex) -> frozenset[Key]:
-    """The targets of several units that a failed unit or item of this rendering may still want."""
-    shared = records.of((SHARED,)) if rendering.problems else ()
-    return frozenset(key for key in shared if key in rendering.noted or not _is_known(rendering, intent, plan_ctx, records[key]))
-
-
-def kept_for_other_units(rendering: Rendering, records: RecordIndex) -> set[Key]:
-    """The rendered targets that a failure in another unit keeps too. They must not become the targets of one unit alone.
-
-    A failed item keeps those that it shares. A unit that fails as a whole keeps only data, because it may never have shared them.
-    """
-    kept = set()
-    for key, target in rendering.desired.items() if rendering.problems else ():
-        record = records.get(key)
-        if record is None or target.unit in (record.unit, SHARED):
-            continue
-        if rendering.failed_items.share(record, target) or (has_data(record) and _has_failed_unit(rendering, record)):
-            kept.add(key)
-    return kept
-
-
-def _has_failed_unit(rendering: Rendering, record: Record) -> bool:
-    return bool(rendering.unknown) if record.unit == SHARED else record.unit in rendering.unknown
-
-
-def _is_known(rendering: Rendering, intent: Intent, plan_ctx: PlanContext, record: Record) -> bool:
-    """Whether the target is certainly no longer rendered. That is unknown after an error in its item, its unit or a Tenant."""
-    if plan_ctx.tenancy.unclear and intent.scope.kind in WITH_TENANTS:
-        return False
-    if intent.scope.kind == ScopeKind.ALL_NAMESPACES and lacks_tenant(plan_ctx.tenancy, record.unit):
-        return False
-    if has_left_tenant(record, intent, plan_ctx.tenancy):
-        return True
-    if rendering.failed_items.keep(record):
-        return False
-    if has_unknown_unit(record, intent):
-        return not rendering.problems
-    return not _has_failed_unit(rendering, record)
 
 
 def _is_requested(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> bool:

@@ -15,21 +15,24 @@ from manager.kube.interfaces import Actor, Resource
 from manager.reconcile.desired import Rendering, render
 from manager.reconcile.detours import without_detours
 from manager.reconcile.live import resource_of
-from manager.reconcile.observe import kept_for_other_units, observe_records, observe_targets, unresolved_shared
+from manager.reconcile.observe import observe_records, observe_targets
 from manager.reconcile.peers import Peers
 from manager.reconcile.plan_context import PlanContext, PlanRequest, UnitProblem, frozen_units
 from manager.reconcile.predecessor import read_predecessor
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs, Reads, Source, SourceReader
+from manager.reconcile.unresolved import unresolved_shared, with_sharers
 from policy.account import Accounts, account
+from policy.kube.contents import has_data
 from policy.plan.apply_condition import uses_now
-from policy.plan.batching import as_shared, concerns_others
+from policy.plan.batching import concerns_others
 from policy.plan.changes import numbered
 from policy.plan.cleaned_up import unless_cleaned_up
 from policy.plan.cordon import cordon, unless_cordoned
 from policy.plan.decide import Decision, Item, Owner, decide
 from policy.plan.deletion import blocked_by
 from policy.plan.departure import departures
+from policy.plan.failed_units import may_change_unit
 from policy.plan.gate import Open, gate
 from policy.plan.groups import CurrentGroups
 from policy.plan.hints import Finding, ScopeHints, scope_hints
@@ -115,8 +118,7 @@ async def plan_units(
         return inputs, await render(plan_ctx, inputs, intent, owner, units, records, request.now)
 
     inputs, rendering = await (plan_ctx.memory.run(rendered, _rewinding(reads)) if plan_ctx.memory else rendered())
-    kept = kept_for_other_units(rendering, records)
-    rendering.desired = desired = as_shared(rendering.desired, records, frozen, whole=request.units is None, kept=kept)
+    rendering.desired = desired = with_sharers(rendering, records, frozen, _unplanned(request, selection, frozen))
     # The index does not show Capsule's field managers, and a target that is about to be frozen is never repaired later.
     unindexed = owner.predecessor or (owner.final and is_restored(parent))
     fresh = request.fresh.union(desired if unindexed else desired.keys() & records.keys() if owner.final else ())
@@ -143,8 +145,8 @@ async def plan_units(
         rendered=units,
         readers=inputs.readers,
         item_digests=inputs.item_digests,
-        unresolved=unresolved_shared(plan_ctx, intent, rendering, records),
-        narrow=concerns_others(desired, records, request.units) or _prunes_for_others(plan, intent, request),
+        unresolved=unresolved_shared(rendering, intent, plan_ctx.tenancy, records),
+        narrow=concerns_others(desired, records, request.units) or _prunes_for_others(plan, intent, plan_ctx.tenancy, request),
     )
 
 
@@ -159,9 +161,17 @@ def with_item_changes(
     return with_item_edits(plan, digests, parent.generation, failed, selection_digests(intent), is_immediate)
 
 
-def _prunes_for_others(plan: Plan, intent: Intent, request: PlanRequest) -> bool:
+def _unplanned(request: PlanRequest, selection: Selection, frozen: frozenset[str]) -> Callable[[str], bool] | None:
+    """A test for the selected units that a plan does not render completely, or None if it renders all."""
+    if request.units is None and not frozen:
+        return None
+    planned = selection.units if request.units is None else request.units
+    return lambda unit: unit in frozen or (unit in selection.units and unit not in planned)
+
+
+def _prunes_for_others(plan: Plan, intent: Intent, world: Tenancy, request: PlanRequest) -> bool:
     records = (removal.item.record for removal in plan.removals) if request.units is not None else ()
-    return any(may_be_kept_elsewhere(record, intent) for record in filter(None, records))
+    return any(may_be_kept_elsewhere(record, intent, world) for record in filter(None, records))
 
 
 def _items_by_unit(units: frozenset[str] | None) -> dict[str, set[Key]]:
@@ -256,7 +266,7 @@ async def propose_outside(
 ) -> Proposal:
     """The plan for a blocked parent. It prunes the targets of namespaces and Tenants that have left the scope.
 
-    It also has the `others`, so that the delete budget has one verdict on both.
+    Data stays if another unit may render it. The plan also has the `others`, so that the delete budget has one verdict on both.
     """
     try:
         intent = parent.intent()
@@ -264,9 +274,11 @@ async def propose_outside(
         return Proposal(Plan(owner_of(parent, None), ()))
     has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
     kept = kept_departures(parent, intent, records, plan_ctx.tenancy, has_left)
-    outside = frozenset(key for key, record in records.items() if intent.instance is None and has_left(record)).difference(kept)
+    left = [record for record in records.values() if intent.instance is None and has_left(record)]
+    movable = {record.key for record in left if has_data(record) and may_change_unit(record, intent, plan_ctx.tenancy)}
+    outside = frozenset(record.key for record in left).difference(kept, movable)
     proposal = await propose_nothing(plan_ctx, parent, records, replace(request, only=outside))
-    inside = (removal for removal in others if removal.key not in outside and removal.key not in kept)
+    inside = (removal for removal in others if not any(removal.key in keys for keys in (outside, kept, movable)))
     plan = proposal.plan.having((*proposal.plan.decisions, *inside))
     return budgeted(replace(proposal, plan=plan, noted=kept), parent, records, request)
 

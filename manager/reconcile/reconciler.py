@@ -94,7 +94,8 @@ async def _run_steps(
     except Problem as problem:
         return await _report_blocked(ctx, state, hooks, problem, interruption)
 
-    steps = Steps(ctx, state, intent, waves, save, requested_units(state, intent, units))
+    requested = requested_units(state, intent, ctx.scheduler.plan_context(state.parent).tenancy, units)
+    steps = Steps(ctx, state, intent, waves, save, requested)
     extent = Extent.ALL_IN_BATCHES if steps.requested is None else Extent.REQUESTED
     report = await Loop(ctx.scheduler, state, steps.perform, interruption.is_due, extent).run()
     state.inventory.expected = 0

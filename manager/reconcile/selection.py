@@ -12,23 +12,30 @@ from policy.plan.batching import LANES, batch_size
 from policy.plan.changes import withdrawal
 from policy.plan.items import may_be_kept_elsewhere
 from policy.rollout.progress import Phase
-from policy.tenancy import select
+from policy.tenancy import Tenancy, select
 
 MAX_PARTS = 200
 """Each part is read with a request of its own. More parts are planned as whole units."""
 
 
-def requested_units(state: ParentState, intent: Intent, triggered: Units) -> Units:
+def requested_units(state: ParentState, intent: Intent, world: Tenancy, triggered: Units) -> Units:
     """The units to begin with. Single units are enough only after a full reconcile of this generation."""
     if triggered is None or not state.is_covered:
         return None
-    has_failed_item = any(problem.item for problem in state.last_plan.all_problems())
-    if has_failed_item and any(may_be_kept_elsewhere(state.records[key], intent) for key in state.leaving):
+    if _waits_for_another_unit(state, intent, world):
         return None
     # After a change of spec.scope, a kept target belongs to none of the units that it waits for.
     kept = {record.unit for record in state.records.with_reason(Reason.REPLACEMENT_PENDING)}
     requested = triggered | (kept - (state.last_plan.units or set()))
     return _with_separable_parts(state, requested) if any(map(is_part, requested)) else requested
+
+
+def _waits_for_another_unit(state: ParentState, intent: Intent, world: Tenancy) -> bool:
+    """Whether a failure may keep a target of another unit. Only a full reconcile prunes it after that failure."""
+    problems = list(state.last_plan.all_problems())
+    failed = {problem.unit for problem in problems if not problem.item and problem.only is None}
+    leaving = (state.records[key] for key in state.leaving) if problems else ()
+    return any(record.unit not in failed and may_be_kept_elsewhere(record, intent, world) for record in leaving)
 
 
 def _with_separable_parts(state: ParentState, requested: frozenset[str]) -> Units:

@@ -7,6 +7,7 @@ from apis.intent import Intent, ScopeKind
 from apis.record import SHARED, Record
 from policy.plan.items import has_left_tenant
 from policy.plan.mentions import may_name_namespace
+from policy.plan.sharers import listed_sharers
 from policy.tenancy import WITH_TENANTS, Tenancy, covers, matches, selects_tenant
 
 
@@ -38,6 +39,9 @@ def departures(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> Call
             return False
         if has_left_tenant(record, intent, world):
             return True
+        if unit == SHARED and (sharers := listed_sharers(record, scope.kind)):
+            remains = is_selected if scope.kind == ScopeKind.TENANT else is_served
+            return not any(remains(sharer.unit) for sharer in sharers)
         if scope.kind == ScopeKind.TENANT:
             is_tenant = unit != "" and unit == record.tenant
             return is_tenant and not is_selected(unit)

@@ -11,7 +11,8 @@ from apis.parts import ItemSet, is_several, is_single, item_key, listed_digests,
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.record import SHARED, Record
-from policy.kube.contents import grants_access, has_data
+from policy.kube.contents import grants_access, has_data, is_access
+from policy.plan.failed_units import may_change_unit
 from policy.plan.mentions import Mention, Mentions, has_unknown_unit, may_name_namespace
 from policy.ssa.payload import Desired
 from policy.tenancy import Tenancy, Unit, is_outside, is_reserved
@@ -47,24 +48,29 @@ class FailedItems:
             return False
         if is_several(record.item) and not has_data(record) and not self._items.may_overlap(record.item):
             return False
-        if not is_single(record.item) or item_key(record.item)[:2] not in self._kinds:
+        if not self._names_its_item(record):
             return any(group.may_want(record) for group in self._groups.values())
         if _is_movable_data(record, by_tenant=self._by_tenant):
             return record.item in self._units
         return _overlaps(self._units.get(record.item, set()), record.unit)
 
+    def units_for(self, record: Record) -> set[str]:
+        """The units in which a failed item may render data whose record names no present item."""
+        if not has_data(record) or self._names_its_item(record):
+            return set()
+        return {unit for group in self._groups.values() if group.mentions(record.key) for unit in group.units}
+
+    def _names_its_item(self, record: Record) -> bool:
+        return is_single(record.item) and item_key(record.item)[:2] in self._kinds
+
     def share(self, record: Record, target: Desired) -> bool:
-        """Whether a rendered target also belongs to a failed item."""
-        return self._items.may_overlap(target.item) and self.keep(record) and not _changes_access(record, target)
-
-
-def _is_access(record: Record) -> bool:
-    return not has_data(record) and (grants_access(record.key) or record.key.kind == "Secret")
+        """Whether a rendered target also belongs to a failed item. For access, `Sharers` has the exact answer."""
+        return self._items.may_overlap(target.item) and self.keep(record)
 
 
 def _changes_access(record: Record, target: Desired) -> bool:
     """A failed item must not keep access that it has never granted."""
-    return _is_access(record) and target.digest != record.payload
+    return is_access(record.key, generated=record.generated) and target.digest != record.payload
 
 
 class _FailedGroup(NamedTuple):
@@ -81,7 +87,7 @@ class _FailedGroup(NamedTuple):
         least = Mention.POSSIBLE if has_data(record) or record.item else Mention.PATTERN
         if not may_reach or self.mentions(key) < least:
             return False
-        if not _is_access(record):
+        if not is_access(key, generated=record.generated):
             return True
         if self.mentions(key) >= Mention.PATTERN and not self.digests.isdisjoint(listed_digests(record.item)):
             return True
@@ -93,9 +99,9 @@ def _is_movable_data(record: Record, *, by_tenant: bool) -> bool:
     return has_data(record) and (by_tenant or record.unit == record.tenant)
 
 
-def may_be_kept_elsewhere(record: Record, intent: Intent) -> bool:
+def may_be_kept_elsewhere(record: Record, intent: Intent, world: Tenancy) -> bool:
     """Whether another unit could render a target, or keep it for a failed item."""
-    if has_unknown_unit(record, intent):
+    if has_unknown_unit(record, intent) or may_change_unit(record, intent, world):
         return True
     groups = [group for group in intent.groups if group.for_each]
     scope = intent.scope.kind

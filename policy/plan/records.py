@@ -19,7 +19,7 @@ from policy.ssa.payload import Desired
 
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
 
-_RENDERING = ("unit", "tenant", "group_id", "item", "item_digest", "basis", "generated")
+_RENDERING = ("unit", "tenant", "group_id", "item", "item_digest", "sharers", "basis", "generated")
 """The fields that a record takes from each rendering, even without an apply."""
 
 _RENDERED = attrgetter(*_RENDERING)
@@ -37,6 +37,7 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
         group_id=desired.group_id,
         item=desired.item,
         item_digest=desired.item_digest,
+        sharers=desired.sharers,
         basis=desired.basis,
         generated=desired.generated,
         policy=desired.policy.kept,
@@ -49,8 +50,8 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
 
 def attributed(record: Record, desired: Desired) -> Record:
     """The record of a target that is rendered, but not applied. Its former item would prune it."""
-    unit = desired.unit if record.item or desired.item else record.unit
-    return replace(record, group_id=desired.group_id, unit=unit, item=desired.item)
+    unit = desired.unit if record.item or desired.item or record.sharers or desired.sharers else record.unit
+    return replace(record, group_id=desired.group_id, unit=unit, item=desired.item, sharers=desired.sharers)
 
 
 def announce(decision: Decision, owner: Owner) -> Record | None:
@@ -100,6 +101,7 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         group_id=desired.group_id,
         item=desired.item,
         item_digest=desired.item_digest,
+        sharers=desired.sharers,
         basis=desired.basis,
         generated=desired.generated,
         policy=desired.policy.kept,

@@ -108,6 +108,7 @@ class Desired:
     lineage: Lineage = NO_LINEAGE  # not part of `digest`, so that it starts no rollout
     item: str = ""  # `Record.item`
     item_digest: str = ""  # `Record.item_digest`
+    sharers: str = ""  # `Record.sharers`
 
     @property
     def part(self) -> str:

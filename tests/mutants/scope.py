@@ -11,7 +11,9 @@ OUTPUT = ROOT / "build" / "mutants"
 
 SCOPE = {
     # Whether a target is unwanted, and how it is pruned.
-    "manager.reconcile.observe": "_is_known _has_failed_unit kept_for_other_units unresolved_shared",
+    "manager.reconcile.unresolved": "*",
+    "policy.plan.failed_units": "*",
+    "policy.plan.sharers": "*",
     "policy.plan.decide": "decide _decide_unwanted after_delete _prune _stays_for_another _awaits_own_finalizer",
     "policy.plan.provenance": "is_managed restored_origin was_created has_lost_ownership is_taken_over",
     "policy.plan.records": "_settle_unwanted _never_created",

@@ -16,12 +16,12 @@ from manager.library.scheduler import SingleCall
 from manager.reconcile.desired import Rendering
 from manager.reconcile.finalize import finalize, give_up_without_account, prune_unguarded
 from manager.reconcile.hooks import NATIVE
-from manager.reconcile.observe import _is_known
 from manager.reconcile.orphans import match_orphans
 from manager.reconcile.peers import Peers, _can_join
 from manager.reconcile.prune import OUTDATED_DELAY, prune, prune_all, record_choices
 from manager.reconcile.revocation import _remove_people, unrendered_bindings
 from manager.reconcile.state import WHOLE
+from manager.reconcile.unresolved import is_known
 from policy.account import Accounts
 from policy.plan.decide import decide
 from policy.plan.order import Plan
@@ -90,9 +90,8 @@ async def claims(scene, *sharing):
         (ScopeKind.ALL_NAMESPACES, {}, set(), SHARED, True),
     ],
 )
-def test_a_target_is_not_unwanted_after_an_error_in_its_unit_or_in_a_tenant(scene, scope, tenants, failed, unit, known):
-    plan_ctx = replace(scene.plan_ctx, tenancy=replace(WORLD, **tenants))
-    assert _is_known(Rendering(unknown=failed), intent(scope), plan_ctx, record(unit=unit)) is known
+def test_a_target_is_not_unwanted_after_an_error_in_its_unit_or_in_a_tenant(scope, tenants, failed, unit, known):
+    assert is_known(Rendering(unknown=failed), intent(scope), replace(WORLD, **tenants), record(unit=unit)) is known
 
 
 async def test_only_a_deleted_parent_prunes_without_the_list_of_the_other_parents(scene):

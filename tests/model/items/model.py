@@ -6,6 +6,8 @@ from random import Random
 SPACES = ("n1", "n2")
 CENTRAL = "central"
 COMMON = "common"
+TOKEN = "token"
+"""The ConfigMap and the Secret that all items render with the flag `common`."""
 
 FAILING = ("odd", "vague")
 """The template fails for an `odd` item, and `where` for a `vague` one. `where` rejects an item that is `off`."""
@@ -38,8 +40,8 @@ class World:
                 del self.targets[key]
 
     def targets_of(self, item):
-        """The existing targets of an item."""
-        return [key for key, (_, items) in self.targets.items() if item in items]
+        """The existing ConfigMaps of an item."""
+        return [key for key, (_, items) in self.targets.items() if item in items and key[1] != TOKEN]
 
     def having(self, *values):
         """The items in the scope that have one of these values."""
@@ -53,14 +55,15 @@ class World:
         for item in self.having("1", "2"):
             space = CENTRAL if CENTRAL in self.flags else item[0]
             self.targets[space, "-".join((*item, self.suffix))] = self.items[item], {item}
-            if COMMON in self.flags:
-                self.targets.setdefault((space, COMMON), ("0", set()))[1].add(item)
+            for name in (COMMON, TOKEN) if COMMON in self.flags else ():
+                self.targets.setdefault((space, name), ("0", set()))[1].add(item)
         self.shared |= {key for key, (_, items) in self.targets.items() if len(items) > 1}
 
     def accept_removals(self, existing):
         """A failed item need not keep a shared target that the spec has dropped."""
-        for key in () if COMMON in self.flags else self.shared - existing:
-            self.targets.pop(key, None)
+        for key in self.shared - existing:
+            if COMMON not in self.flags or (CENTRAL in self.flags and key[0] != CENTRAL):
+                self.targets.pop(key, None)
 
     @property
     def suffix(self):

@@ -1,6 +1,8 @@
 """Runs a history of items on a server, and compares the cluster with the model after each burst."""
 
-from tests.model.items.model import CENTRAL, COMMON, FAILING, SPACES, World
+from itertools import product
+
+from tests.model.items.model import CENTRAL, COMMON, FAILING, SPACES, TOKEN, World
 from tests.model.runner import Failure
 from tests.model.settling import Settling
 from tests.support.api import ref
@@ -43,7 +45,7 @@ class _Cluster:
         flags, selector = self.world.flags, {"matchLabels": {"of": self.stage.mark}}
         space = self.spaces[CENTRAL] if CENTRAL in flags else None
         targets = [config_map("{{ item.metadata.name }}-" + self.world.suffix, {"v": "{{ item.data.v }}"}, space)]
-        targets += [config_map(COMMON, {"v": "0"}, space)] if COMMON in flags else []
+        targets += [config_map(COMMON, {"v": "0"}, space), ref("v1", "Secret", TOKEN, space)] if COMMON in flags else []
         query = {"apiVersion": "v1", "kind": "ConfigMap", "selector": selector, "where": "item.data.state != 'off'"}
         spec = {"resources": [group(*targets, forEach=query, policy={"protect": False})], "resyncPeriod": "0s"}
         if "unscoped" in flags:
@@ -76,9 +78,9 @@ class _Cluster:
             yield f"{key} must exist"
         for key, live in found.items():
             if key not in expected:
-                if not (key[1] == COMMON and failed):  # while one fails, a shared target also lists its former items
+                if not (key[1] == COMMON and failed):  # while one fails, a shared ConfigMap also lists its former items
                     yield f"{key} must not exist"
-            elif live["data"] != {"v": expected[key][0]}:
+            elif key[1] != TOKEN and live["data"] != {"v": expected[key][0]}:
                 yield f"{key} must have {expected[key][0]}"
             elif uids.setdefault(key, live["metadata"]["uid"]) != live["metadata"]["uid"]:
                 yield f"{key} must keep its UID"
@@ -91,7 +93,7 @@ class _Cluster:
 
     def _targets(self):
         found = {}
-        for word, space in self.spaces.items():
-            items = self.api.request("GET", f"/api/v1/namespaces/{space}/configmaps").body["items"]
+        for (word, space), plural in product(self.spaces.items(), ("configmaps", "secrets")):
+            items = self.api.request("GET", f"/api/v1/namespaces/{space}/{plural}").body["items"]
             found |= {(word, each["metadata"]["name"]): each for each in items}
-        return {key: live for key, live in found.items() if key[1].endswith(("-old", "-new", COMMON))}
+        return {key: live for key, live in found.items() if key[1].endswith(("-old", "-new", COMMON, TOKEN))}

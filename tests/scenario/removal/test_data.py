@@ -1,5 +1,7 @@
 """Data is deleted only on certain knowledge."""
 
+from itertools import permutations
+
 import pytest
 import yaml
 
@@ -191,3 +193,50 @@ def test_shared_data_stays_for_a_failed_namespace_after_the_other_has_dropped_it
     reports(stage, parent, "SourcePending")
     later(manager, minutes=3)
     deleted(stage, shared)
+
+
+@pytest.mark.e2e(but="Namespace-Tenant")
+@pytest.mark.parametrize(("before", "after"), list(permutations(["Namespace", "Tenant", "None"], 2)))
+def test_an_edit_of_the_scope_that_fails_to_render_deletes_nothing(stage, before, after):
+    space = stage.namespace("a", stage.tenant(of=stage.mark))
+    targets = [claim(namespace=space), config_map("settings", {}, space), namespace(stage, "made")]
+
+    def scoped(scope):
+        return {"scope": scope, "tenantSelector": None if scope == "None" else {"matchLabels": {"of": stage.mark}}}
+
+    manager = stage.manager()
+    stage.ready(parent := stage.global_resource("p", group(*targets), **scoped(before)))
+    broken = group(*targets, config_map("{{ parent.metadata.typo }}", {}, space))
+    stage.ready(stage.edit(parent, resources=[broken], **scoped(after)), "False")
+    manager.idle()
+    assert [target["kind"] for target in targets if not exists(stage, target)] == []
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("template", ["{% if", "# {{ namespace.metadata.labels.team }}"], ids=["the spec", "the namespace"])
+def test_cluster_scoped_data_stays_if_its_next_namespace_fails(stage, template):
+    old, new = (stage.namespace(name) for name in ("old", "new"))
+    tools = namespace(stage, "tools")
+    one = group(tools, config_map("own", {}), namespaceNames={"include": [old]})
+    manager = stage.manager()
+    stage.ready(parent := stage.global_resource("p", one, scope="AllNamespaces"))
+    stage.edit(parent, resources=[one | {"template": template, "namespaceNames": {"include": [new]}}])
+    stage.gone(config_map("own", None, old))
+    manager.idle()
+    assert exists(stage, tools)
+
+
+@pytest.mark.e2e
+def test_a_target_of_the_previous_scope_is_pruned_after_its_namespace_has_recovered(stage):
+    space = stage.namespace("a", stage.tenant(of=stage.mark))
+    old = config_map("old", {}, space)
+    manager = stage.manager()
+    selector = {"matchLabels": {"of": stage.mark}}
+    stage.ready(parent := stage.global_resource("p", group(old), scope="Tenant", tenantSelector=selector))
+    stage.ready(
+        stage.edit(parent, scope="Namespace", resources=[group(config_map("{{ namespace.metadata.labels.team }}", {}))]), "False"
+    )
+    manager.idle()
+    assert exists(stage, old)
+    stage.api.merge_patch(ref("v1", "Namespace", space), {"metadata": {"labels": {"team": "new"}}}).expect(200)
+    stage.gone(old)

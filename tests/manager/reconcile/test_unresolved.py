@@ -4,18 +4,20 @@ from dataclasses import replace
 
 import pytest
 
-from apis.intent import Group, ScopeKind
+from apis.intent import NO_GROUP, Group, Query, ScopeKind
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import SHARED
 from manager.reconcile.desired import Rendering
-from manager.reconcile.observe import _is_known, kept_for_other_units, unresolved_shared
 from manager.reconcile.plan_context import UnitProblem
+from manager.reconcile.unresolved import is_known, unresolved_shared, with_sharers
+from policy.plan.items import FailedItems
 from policy.record_index import RecordIndex
 from tests.policy.test_tenancy import intent
 from tests.support.build import record, want
 from tests.support.pruning import MAP, Scene
 
+WORLD = Scene().plan_ctx.tenancy
 PROBLEM = UnitProblem("solar-prod", Invalid(Reason.RENDER_FAILED, "the template is broken"))
 
 
@@ -24,13 +26,13 @@ def test_a_failed_item_keeps_its_target_unless_it_has_left_the_tenant(namespace,
     recorded = record(unit="solar", item=f"Service {namespace}/web")
     rendering = Rendering()
     rendering.failed_items.targets.add(recorded.key)
-    assert _is_known(rendering, intent(ScopeKind.TENANT), Scene().plan_ctx, recorded) is unwanted
+    assert is_known(rendering, intent(ScopeKind.TENANT), WORLD, recorded) is unwanted
 
 
 @pytest.mark.parametrize(("problems", "unwanted"), [([], True), ([PROBLEM], False)])
 def test_any_problem_keeps_a_target_whose_unit_was_lost_with_the_inventory(problems, unwanted):
     rebuilt = record(want(kind="ClusterRole", namespace=""), payload="", account="")
-    assert _is_known(Rendering(problems=problems), intent(), Scene().plan_ctx, rebuilt) is unwanted
+    assert is_known(Rendering(problems=problems), intent(), WORLD, rebuilt) is unwanted
 
 
 @pytest.mark.parametrize(
@@ -44,7 +46,7 @@ def test_any_problem_keeps_a_target_whose_unit_was_lost_with_the_inventory(probl
 )
 def test_a_target_of_several_units_is_kept_if_a_failure_may_concern_it(rendering, kept):
     records = RecordIndex({found.key: found for found in (record(unit=SHARED), record(want("single", unit=PROBLEM.unit)))})
-    assert unresolved_shared(Scene().plan_ctx, intent(), rendering, records) == kept
+    assert unresolved_shared(rendering, intent(), WORLD, records) == kept
 
 
 @pytest.mark.parametrize(
@@ -53,11 +55,11 @@ def test_a_target_of_several_units_is_kept_if_a_failure_may_concern_it(rendering
         pytest.param("PersistentVolumeClaim", "", SHARED, "unit", True, id="shared data"),
         pytest.param("PersistentVolumeClaim", "", PROBLEM.unit, "unit", True, id="data of the failed unit"),
         pytest.param("PersistentVolumeClaim", "", "lunar-dev", "unit", False, id="data of a third unit"),
-        pytest.param("Secret", "*", SHARED, "unit", False, id="no data"),
-        pytest.param("Secret", "*", SHARED, "item", True, id="shared with the failed item"),
-        pytest.param("Secret", "*", "solar-dev", "item", False, id="shared inside one unit"),
-        pytest.param("Secret", "Pod solar-dev/a", SHARED, "item", False, id="of another item"),
-        pytest.param("Secret", "Pod sources/failed", SHARED, "item", True, id="its item fails in another unit"),
+        pytest.param("ConfigMap", "*", SHARED, "unit", False, id="no data"),
+        pytest.param("ConfigMap", "*", SHARED, "item", True, id="shared with the failed item"),
+        pytest.param("ConfigMap", "*", "solar-dev", "item", False, id="shared inside one unit"),
+        pytest.param("ConfigMap", "Pod solar-dev/a", SHARED, "item", False, id="of another item"),
+        pytest.param("ConfigMap", "Pod sources/failed", SHARED, "item", True, id="its item fails in another unit"),
     ],
 )
 def test_a_target_that_one_unit_still_renders_stays_shared_with_a_failed_one(kind, item, unit, failed, kept):
@@ -67,4 +69,25 @@ def test_a_target_that_one_unit_still_renders_stays_shared_with_a_failed_one(kin
         rendering.failed_items.add(PROBLEM.unit, "Pod sources/failed", Group("g"))
         rendering.failed_items.targets.add(target.key)
     records = RecordIndex({target.key: record(target, unit=unit)})
-    assert kept_for_other_units(rendering, records) == ({target.key} if kept else set())
+    assert [each.unit == SHARED for each in with_sharers(rendering, records).values()] == [False, kept]
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "item", "kept"),
+    [
+        ("PersistentVolumeClaim", "data", "*", True),
+        ("PersistentVolumeClaim", "data", "", True),
+        ("PersistentVolumeClaim", "data", "Service solar-dev/a", True),
+        ("PersistentVolumeClaim", "data", "Pod solar-dev/other", False),
+        ("PersistentVolumeClaim", "dropped", "*", False),
+        ("Secret", "data", "*", False),
+    ],
+)
+def test_an_item_that_fails_after_an_edit_of_the_scope_keeps_the_data_that_it_may_render(kind, name, item, kept):
+    group = Group("g", targets=(want("data", kind=kind).manifest,), for_each=Query("", "v1", "Pod"))
+    by_tenant = replace(intent(ScopeKind.TENANT), groups=(group,))
+    rendering = Rendering(failed_items=FailedItems(by_tenant))
+    rendering.fail_item("solar", "Pod solar-dev/a", group, NO_GROUP, PROBLEM.problem)
+    old = record(want(name, kind=kind), item=item)
+    assert is_known(rendering, by_tenant, WORLD, old) is not kept
+    assert not is_known(Rendering(unknown={"solar"}), by_tenant, WORLD, old)

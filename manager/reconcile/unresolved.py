@@ -1,0 +1,92 @@
+"""Finds the recorded targets that the failures of a rendering keep."""
+
+from collections.abc import Callable, Set
+from dataclasses import replace
+
+from apis.intent import Intent, ScopeKind
+from apis.meta import Key
+from apis.record import SHARED, Record
+from manager.reconcile.desired import Rendering
+from policy.kube.contents import has_data, is_access
+from policy.plan.batching import as_shared
+from policy.plan.failed_units import may_pass_to
+from policy.plan.items import has_left_tenant
+from policy.plan.mentions import has_unknown_unit
+from policy.plan.sharers import Sharer, is_shared, listed_sharers
+from policy.record_index import RecordIndex
+from policy.ssa.payload import Desired
+from policy.tenancy import WITH_TENANTS, Tenancy, lacks_tenant
+
+
+def is_known(rendering: Rendering, intent: Intent, world: Tenancy, record: Record) -> bool:
+    """Whether the target is certainly no longer rendered. That is unknown after an error in its item, its unit or a Tenant."""
+    if world.unclear and intent.scope.kind in WITH_TENANTS:
+        return False
+    if intent.scope.kind == ScopeKind.ALL_NAMESPACES and lacks_tenant(world, record.unit):
+        return False
+    if has_left_tenant(record, intent, world):
+        return True
+    if listed_sharers(record, intent.scope.kind):
+        units = {sharer.unit for sharer in rendering.sharers.failed(record)}
+        return not units or (units.isdisjoint(rendering.unknown) and not rendering.failed_items.keep(record))
+    if rendering.failed_items.keep(record):
+        return False
+    if has_unknown_unit(record, intent):
+        return not rendering.problems
+    if _has_failed_unit(rendering, record):
+        return False
+    return not any(
+        may_pass_to(units, record, intent, world) for units in (rendering.unknown, rendering.failed_items.units_for(record))
+    )
+
+
+def unresolved_shared(rendering: Rendering, intent: Intent, world: Tenancy, records: RecordIndex) -> frozenset[Key]:
+    """The targets of several units that a failed unit or item of this rendering may still want."""
+    shared = records.of((SHARED,)) if rendering.problems else ()
+    return frozenset(key for key in shared if key in rendering.noted or not is_known(rendering, intent, world, records[key]))
+
+
+def with_sharers(
+    rendering: Rendering,
+    records: RecordIndex,
+    frozen: frozenset[str] = frozenset(),
+    is_unplanned: Callable[[str], bool] | None = None,
+) -> dict[Key, Desired]:
+    """The desired targets. One that also belongs to a failed or an unplanned unit stays shared."""
+    sharers = _sharers_of_access(rendering, records)
+    kept = {key for key, found in sharers.items() if len({sharer.unit for sharer in found}) > 1}
+    kept |= _kept_in_doubt(rendering, records, sharers.keys())
+    kept = {key for key in kept if key in records and rendering.desired[key].unit != SHARED}
+    desired = as_shared(rendering.desired, records, frozen, whole=is_unplanned is None, kept=kept)
+    shared = (key for key in sharers if is_shared(desired[key]))
+    lists = {key: rendering.sharers.rendered(records.get(key), sharers[key], is_unplanned) for key in shared}
+    return desired | {key: replace(desired[key], sharers=text) for key, text in lists.items()}
+
+
+def _sharers_of_access(rendering: Rendering, records: RecordIndex) -> dict[Key, set[Sharer]]:
+    """For each rendered role, binding and Secret, the units and items that render it or keep it by failing."""
+    found: dict[Key, set[Sharer]] = {}
+    for target in rendering.unmerged:
+        key = target.key
+        if is_access(key, generated=target.generated) and key in rendering.desired:
+            found.setdefault(key, set()).add(Sharer.of(target.unit, target.item))
+    for key, sharers in found.items() if rendering.problems else ():
+        if key in records:
+            sharers.update(rendering.sharers.failed_beside(records[key], rendering.desired[key], sharers))
+    return found
+
+
+def _kept_in_doubt(rendering: Rendering, records: RecordIndex, access: Set[Key]) -> set[Key]:
+    """The other targets do not list their units. A failed item keeps those that it shares, and a failed unit keeps data."""
+    kept = set()
+    for key, target in rendering.desired.items() if rendering.problems else ():
+        record = records.get(key)
+        if record is None or target.unit == record.unit or key in access:
+            continue
+        if rendering.failed_items.share(record, target) or (has_data(record) and _has_failed_unit(rendering, record)):
+            kept.add(key)
+    return kept
+
+
+def _has_failed_unit(rendering: Rendering, record: Record) -> bool:
+    return bool(rendering.unknown) if record.unit == SHARED else record.unit in rendering.unknown

@@ -1,0 +1,76 @@
+"""Keeps a target for a unit that has failed to render, although its record names another unit.
+
+An edit of the scope gives all targets to new units. Data also moves with its namespace, or if other units are selected.
+"""
+
+from collections.abc import Set
+
+from apis.intent import Intent, ScopeKind
+from apis.parts import item_key
+from apis.record import SHARED, Record
+from policy.kube.contents import has_data, is_access
+from policy.plan.mentions import Mention, Mentions, unit_for
+from policy.tenancy import Tenancy
+
+
+def may_change_unit(record: Record, intent: Intent, world: Tenancy) -> bool:
+    """Whether the failure of another unit can keep a target."""
+    return _other_units(record, intent, world) != set()
+
+
+def may_pass_to(failed: Set[str], record: Record, intent: Intent, world: Tenancy) -> bool:
+    """Whether one of these units may render a target in place of the recorded unit."""
+    if not failed:
+        return False
+    others = _other_units(record, intent, world)
+    return others is None or not failed.isdisjoint(others)
+
+
+def _other_units(record: Record, intent: Intent, world: Tenancy) -> set[str] | None:
+    """The units to which a target may pass, or None for all."""
+    scope = intent.scope.kind
+    if intent.instance is not None or record.unit == SHARED:
+        return set()
+    if scope is ScopeKind.NONE:
+        return {""} - {record.unit}
+    if only := unit_for(intent, record.key):
+        is_central = bool(record.item) and item_key(record.item).namespace != only
+        return set() if is_central and is_access(record.key, generated=record.generated) else {only} - {record.unit}
+    if not _is_movable(record, scope):
+        return set()
+    return None if _suits_any_unit(record, intent, world) else _related_units(record, scope, world) - {"", record.unit}
+
+
+def _is_movable(record: Record, scope: ScopeKind) -> bool:
+    """Whether a target is data, or from before an edit of the scope."""
+    if not record.unit:
+        return True
+    if scope is ScopeKind.TENANT:
+        return has_data(record) or record.unit != record.tenant
+    if record.unit == item_key(record.item).namespace:
+        return False
+    # A namespace can have the name of its Tenant, so the scope may be unchanged. In that doubt, access ends.
+    return has_data(record) or (record.unit == record.tenant and not is_access(record.key, generated=False))
+
+
+def _related_units(record: Record, scope: ScopeKind, world: Tenancy) -> set[str]:
+    namespaces = {record.key.namespace, item_key(record.item).namespace}
+    tenants = set(filter(None, (record.tenant, *map(world.owner.get, namespaces))))
+    return tenants if scope is ScopeKind.TENANT else namespaces.union(*map(world.members, tenants))
+
+
+def _suits_any_unit(record: Record, intent: Intent, world: Tenancy) -> bool:
+    """Whether the spec may still have a target, and neither its place nor a computed name shows whose it is."""
+    key = record.key
+    if record.tenant in map(world.owner.get, (key.namespace, item_key(record.item).namespace)):
+        return False
+    owners = list(filter(None, (record.unit, record.tenant)))
+    named = [text for text in (key.namespace, key.name) if any(owner in text for owner in owners)]
+    if not all(_is_literal(text, intent) for text in named):
+        return False
+    least = Mention.EXACT if is_access(key, generated=record.generated) else Mention.POSSIBLE
+    return any(Mentions(group)(key) >= least for group in intent.groups)
+
+
+def _is_literal(name: str, intent: Intent) -> bool:
+    return any(name in f"{group.targets} {group.template}" for group in intent.groups)

@@ -1,0 +1,137 @@
+"""The list of those that share a Secret, and whose failure keeps it. A part is written as `unit` or `unit/item`."""
+
+from dataclasses import replace
+
+import pytest
+
+from apis.intent import NO_GROUP, Group, Intent, Query, Scope, ScopeKind
+from apis.parts import MAX_LISTED
+from apis.problems import Invalid
+from apis.reasons import Reason
+from apis.record import SHARED
+from manager.reconcile.desired import Rendering
+from manager.reconcile.unresolved import is_known, with_sharers
+from policy.inventory import decode, encode, records_of, status_items
+from policy.plan.departure import departures
+from policy.plan.items import FailedItems, without_rivals
+from policy.plan.order import distinct
+from policy.plan.records import attributed
+from policy.plan.sharers import Sharer, Sharers, listed_sharers
+from policy.record_index import RecordIndex
+from policy.tenancy import tenancy
+from tests.policy.test_tenancy import space, tenant
+from tests.support.build import record, want
+
+SECRET = want("token", kind="Secret", namespace="central")
+GROUP = Group("g", targets=(SECRET.manifest,), for_each=Query("", "v1", "Pod"))
+INTENT = Intent((GROUP,), Scope(ScopeKind.NAMESPACE))
+WORLD = tenancy([tenant("solar")], [space("a", of="solar")])
+BROKEN = Invalid(Reason.RENDER_FAILED, "the template is broken")
+
+
+def parts(text):
+    return [(unit, item and f"Pod sources/{item}") for unit, _, item in (word.partition("/") for word in text.split())]
+
+
+def after(stored, working="", failing="", *, unplanned=None, target=SECRET, scope=ScopeKind.NAMESPACE):
+    """The record after a plan, or None if the target is pruned."""
+    intent = replace(INTENT, scope=Scope(scope))
+    records = RecordIndex({stored.key: stored} if stored else {})
+    rendering = Rendering(failed_items=FailedItems(intent), sharers=Sharers(scope))
+    for unit, item in parts(failing):
+        rendering.fail_item(unit, item, GROUP, NO_GROUP, BROKEN) if item else rendering.fail(unit, BROKEN)
+    if not working:
+        return None if is_known(rendering, intent, WORLD, stored) else rendering.sharers.narrowed(stored)
+    rendering.unmerged = [replace(target, unit=unit, item=item) for unit, item in parts(working)]
+    rendering.desired, _ = distinct(without_rivals(rendering.unmerged, records, rendering.failed_items)[0])
+    [desired] = with_sharers(rendering, records, is_unplanned=unplanned and unplanned.__contains__).values()
+    return attributed(record(desired), desired)
+
+
+def assert_listed(stored, text, scope=ScopeKind.NAMESPACE):
+    assert listed_sharers(stored, scope) == {Sharer.of(*part) for part in parts(text)}
+
+
+@pytest.mark.parametrize(
+    ("before", "working", "failing", "listed"),
+    [
+        ("a b", "a c", "", "a c"),
+        ("a b", "a", "", ""),
+        ("a b", "a", "b c", "a b"),
+        ("a b", "a", "b/x", ""),
+        ("a b", "", "b c", "b"),
+        ("a", "b", "a", "a b"),
+        ("a/x a/y a/z", "a/x", "a/y", "a/x a/y"),
+        ("a/x a/y", "", "a/y", "a/y"),
+        ("a/x b/y", "a/x", "b", "a/x b/y"),
+        ("a/x b/x", "a/x", "b/x c/x", "a/x b/x"),
+        ("a/x b/x", "a/x", "c/x", ""),
+        ("a/x", "b/y", "c/x", ""),
+    ],
+)
+def test_the_list_has_those_that_render_the_target_and_those_that_did_until_they_failed(before, working, failing, listed):
+    assert_listed(after(after(None, before), working, failing), listed)
+
+
+@pytest.mark.parametrize(("before", "failing"), [("a b", ""), ("a b", "c"), ("a/x b/x", "c/x"), ("a/x b/y", "a/y c")])
+def test_the_failure_of_another_unit_or_item_keeps_nothing(before, failing):
+    assert after(after(None, before), failing=failing) is None
+
+
+def test_a_failed_unit_does_not_share_a_changed_content():
+    assert after(after(None, "a b"), "a", "b", target=replace(SECRET, digest="other")).unit == "a"
+
+
+def test_a_plan_of_some_units_leaves_the_entries_of_the_others():
+    assert_listed(after(after(None, "a b c"), "d", unplanned={"a"}), "a d")
+
+
+def test_a_record_of_an_earlier_release_gets_its_list_from_a_plan_of_all_units():
+    old = record(SECRET, unit=SHARED)
+    assert after(old, failing="c") == after(old, "a", unplanned={"b"}) == old
+    assert_listed(after(old, "a b", "c"), "a b")
+
+
+@pytest.mark.parametrize(
+    ("before", "working", "failing", "listed"),
+    [
+        ("a/x b/y", "solar/y", "wind/x", "solar/y wind/x"),
+        ("a/x b/y", "", "wind/x", "wind/x"),
+        ("a/x b/y", "", "wind/x solar", ""),
+        ("a/x b/x", "solar/x", "wind/x", ""),
+    ],
+)
+def test_a_failed_item_stays_listed_after_an_edit_of_the_scope(before, working, failing, listed):
+    assert_listed(after(after(None, before), working, failing, scope=ScopeKind.TENANT), listed, ScopeKind.TENANT)
+
+
+@pytest.mark.parametrize(("count", "listed"), [(MAX_LISTED, True), (MAX_LISTED + 1, False)])
+def test_the_list_has_a_limit(count, listed):
+    assert bool(after(None, " ".join(map(str, range(count)))).sharers) is listed
+
+
+def test_data_has_no_list():
+    stored = after(None, "a/x b/y", target=replace(SECRET, policy=replace(SECRET.policy, condition="object == null")))
+    assert not stored.sharers
+    assert after(stored, failing="c") == after(stored, failing="a/x") == stored
+
+
+@pytest.mark.parametrize(("key", "failed"), [(SECRET.key, {Sharer("a")}), (want().key, set())])
+def test_an_undecided_copy_concerns_only_its_own_list(key, failed):
+    sharers = Sharers(ScopeKind.NAMESPACE)
+    sharers.fail("a", only=key)
+    assert sharers.failed(after(None, "a b")) == failed
+
+
+@pytest.mark.parametrize(
+    ("scope", "units", "left"),
+    [("Namespace", "a b", False), ("Namespace", "b c", True), ("Tenant", "solar wind", False), ("Tenant", "a wind", True)],
+)
+def test_a_shared_target_leaves_the_scope_with_the_last_of_its_units(scope, units, left):
+    has_left = departures(replace(INTENT, scope=Scope(ScopeKind(scope))), WORLD, frozenset())
+    assert has_left(after(None, units, scope=ScopeKind(scope))) is left
+
+
+def test_both_forms_of_the_inventory_store_the_list():
+    records = {SECRET.key: after(None, "a b/x")}
+    assert records_of(status_items(records.values())) == decode(encode("s", 1, records)) == records

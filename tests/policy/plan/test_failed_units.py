@@ -1,0 +1,100 @@
+"""Which failed units keep the target of another unit."""
+
+from dataclasses import replace
+
+import pytest
+
+from apis.intent import Group, Intent, Query, Scope, ScopeKind
+from apis.record import SHARED
+from policy.plan.failed_units import may_change_unit, may_pass_to
+from policy.plan.items import may_be_kept_elsewhere
+from policy.tenancy import Tenancy
+from tests.support.build import record, want
+
+WORLD = Tenancy({}, {}, {"dev": "solar", "prod": "solar", "mill": "wind"})
+UNITS = {"Namespace": {"dev", "prod", "mill"}, "Tenant": {"solar", "wind"}, "None": {""}}
+APIS = {"ClusterRole": "rbac.authorization.k8s.io/v1", "PriorityClass": "scheduling.k8s.io/v1"}
+CLAIM = "PersistentVolumeClaim"
+TEMPLATE = Group("g", template="{{ anything }}")
+
+
+def recorded(kind, place, unit, **fields):
+    namespace, _, name = place.rpartition("/")
+    target = want(name, kind=kind, namespace=namespace, api=APIS.get(kind, "v1"))
+    return record(target, unit=unit, tenant=unit and "solar", **fields)
+
+
+def keepers(found, scope, group=TEMPLATE):
+    intent = Intent((group,), Scope(ScopeKind(scope)))
+    units = {unit for unit in UNITS[scope] - {found.unit} if may_pass_to({unit}, found, intent, WORLD)}
+    assert not may_pass_to(set(), found, intent, WORLD)
+    assert may_change_unit(found, intent, WORLD) is bool(units)
+    assert may_be_kept_elsewhere(found, intent, WORLD) or not units
+    return units
+
+
+@pytest.mark.parametrize(
+    ("kind", "place", "unit", "scope", "units"),
+    [
+        ("ConfigMap", "dev/a", "dev", "None", {""}),
+        ("ConfigMap", "dev/a", "dev", "Tenant", {"solar"}),
+        ("ConfigMap", "dev/a", "solar", "Namespace", {"dev"}),
+        ("ConfigMap", "dev/a", "", "Namespace", {"dev"}),
+        ("ConfigMap", "central/a", "", "Tenant", {"solar", "wind"}),
+        ("Secret", "dev/a", "", "Tenant", {"solar"}),
+        ("ClusterRole", "a", "dev", "Tenant", {"solar"}),
+        ("ClusterRole", "a", "solar", "Namespace", set()),
+        ("PriorityClass", "solar", "solar", "Namespace", {"dev", "prod"}),
+    ],
+)
+def test_a_target_of_the_previous_scope_stays_for_its_new_unit(kind, place, unit, scope, units):
+    assert keepers(recorded(kind, place, unit), scope) == units
+
+
+@pytest.mark.parametrize(
+    ("kind", "place", "unit", "scope", "units"),
+    [
+        (CLAIM, "dev/a", "dev", "Namespace", set()),
+        (CLAIM, "dev/a", "solar", "Tenant", set()),
+        (CLAIM, "mill/solar", "solar", "Tenant", {"wind"}),
+        (CLAIM, "central/solar", "solar", "Tenant", set()),
+        (CLAIM, "central/a", "solar", "Tenant", {"wind"}),
+        ("Secret", "mill/a", "solar", "Tenant", set()),
+        ("Namespace", "dev-tools", "dev", "Namespace", {"prod"}),
+        ("Namespace", "tools", "dev", "Namespace", {"prod", "mill"}),
+        ("Namespace", "tools", SHARED, "Namespace", set()),
+        ("PriorityClass", "a", "dev", "Namespace", set()),
+    ],
+)
+def test_only_data_stays_for_another_unit_of_the_same_scope(kind, place, unit, scope, units):
+    assert keepers(recorded(kind, place, unit), scope) == units
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "kept"),
+    [("Namespace", "{{ x }}", True), ("Namespace", "b", False), ("ClusterRole", "{{ x }}", False), ("ClusterRole", "a", True)],
+)
+def test_an_unrelated_unit_keeps_a_target_only_if_the_spec_has_it(kind, name, kept):
+    group = Group("g", targets=({"kind": kind, "metadata": {"name": name}},))
+    assert bool(keepers(recorded(kind, "a", ""), "Tenant", group)) is kept
+
+
+@pytest.mark.parametrize(
+    ("namespace", "unit", "scope", "units"),
+    [("dev", "dev", "Namespace", set()), ("dev", "solar", "Tenant", set()), ("mill", "solar", "Tenant", {"wind"})],
+)
+def test_central_data_stays_only_for_the_unit_of_its_item(namespace, unit, scope, units):
+    group = replace(TEMPLATE, template="namespace: central", for_each=Query("", "v1", "Pod"))
+    assert keepers(recorded(CLAIM, "central/a", unit, item=f"Pod {namespace}/a"), scope, group) == units
+
+
+@pytest.mark.parametrize(
+    "group", [Group("g", template="name: devtools"), Group("g", targets=(want("devtools", kind="Namespace").manifest,))]
+)
+def test_a_literal_name_does_not_show_whose_data_it_is(group):
+    assert keepers(recorded("Namespace", "devtools", "dev"), "Namespace", group) == {"prod", "mill"}
+
+
+@pytest.mark.parametrize(("generated", "units"), [(False, set()), (True, {"mill"})])
+def test_a_central_namespace_keeps_only_the_data_of_a_removed_for_each(generated, units):
+    assert keepers(recorded("Secret", "mill/a", "dev", item="Pod dev/a", generated=generated), "Namespace") == units
