@@ -38,6 +38,7 @@ from policy.plan.groups import CurrentGroups
 from policy.plan.hints import Finding, ScopeHints, scope_hints
 from policy.plan.item_edits import ItemDigests, selection_digests, with_item_edits
 from policy.plan.items import may_be_kept_elsewhere
+from policy.plan.mentions import unit_for
 from policy.plan.merge_guards import guarded
 from policy.plan.order import Plan, in_apply_order
 from policy.plan.prune_budget import within_budget
@@ -275,7 +276,8 @@ async def propose_outside(
     has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
     kept = kept_departures(parent, intent, records, plan_ctx.tenancy, has_left)
     left = [record for record in records.values() if intent.instance is None and has_left(record)]
-    movable = {record.key for record in left if has_data(record) and may_change_unit(record, intent, plan_ctx.tenancy)}
+    central = (record for record in left if record.item or not unit_for(intent, record.key))
+    movable = {record.key for record in central if has_data(record) and may_change_unit(record, intent, plan_ctx.tenancy)}
     outside = frozenset(record.key for record in left).difference(kept, movable)
     proposal = await propose_nothing(plan_ctx, parent, records, replace(request, only=outside))
     inside = (removal for removal in others if not any(removal.key in keys for keys in (outside, kept, movable)))

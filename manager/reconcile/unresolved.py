@@ -9,7 +9,7 @@ from apis.record import SHARED, Record
 from manager.reconcile.desired import Rendering
 from policy.kube.contents import has_data, is_access
 from policy.plan.batching import as_shared
-from policy.plan.failed_units import may_pass_to
+from policy.plan.failed_units import may_change_unit, may_pass_to
 from policy.plan.items import has_left_tenant
 from policy.plan.mentions import has_unknown_unit
 from policy.plan.sharers import Sharer, is_shared, listed_sharers
@@ -22,7 +22,7 @@ def is_known(rendering: Rendering, intent: Intent, world: Tenancy, record: Recor
     """Whether the target is certainly no longer rendered. That is unknown after an error in its item, its unit or a Tenant."""
     if world.unclear and intent.scope.kind in WITH_TENANTS:
         return False
-    if intent.scope.kind == ScopeKind.ALL_NAMESPACES and lacks_tenant(world, record.unit):
+    if intent.scope.kind == ScopeKind.ALL_NAMESPACES and _lacks_tenant(record, intent, world):
         return False
     if has_left_tenant(record, intent, world):
         return True
@@ -38,6 +38,13 @@ def is_known(rendering: Rendering, intent: Intent, world: Tenancy, record: Recor
     return not any(
         may_pass_to(units, record, intent, world) for units in (rendering.unknown, rendering.failed_items.units_for(record))
     )
+
+
+def _lacks_tenant(record: Record, intent: Intent, world: Tenancy) -> bool:
+    """Whether a unit that may render the target was rendered without its Tenant."""
+    if lacks_tenant(world, record.unit):
+        return True
+    return bool(world.unknown) and has_data(record) and may_change_unit(record, intent, world)
 
 
 def unresolved_shared(rendering: Rendering, intent: Intent, world: Tenancy, records: RecordIndex) -> frozenset[Key]:

@@ -28,17 +28,33 @@ def may_pass_to(failed: Set[str], record: Record, intent: Intent, world: Tenancy
 
 def _other_units(record: Record, intent: Intent, world: Tenancy) -> set[str] | None:
     """The units to which a target may pass, or None for all."""
-    scope = intent.scope.kind
     if intent.instance is not None or record.unit == SHARED:
         return set()
-    if scope is ScopeKind.NONE:
-        return {""} - {record.unit}
-    if only := unit_for(intent, record.key):
-        is_central = bool(record.item) and item_key(record.item).namespace != only
-        return set() if is_central and is_access(record.key, generated=record.generated) else {only} - {record.unit}
+    units = _candidates(record, intent, world)
+    if units != set() and is_access(record.key, generated=record.generated) and _has_ended(record, intent, world):
+        return set()
+    return units
+
+
+def _candidates(record: Record, intent: Intent, world: Tenancy) -> set[str] | None:
+    scope = intent.scope.kind
+    only = unit_for(intent, record.key)
+    if only or scope is ScopeKind.NONE:
+        return {only} - {record.unit}
     if not _is_movable(record, scope):
         return set()
     return None if _suits_any_unit(record, intent, world) else _related_units(record, scope, world) - {"", record.unit}
+
+
+def _has_ended(record: Record, intent: Intent, world: Tenancy) -> bool:
+    """Whether the spec has dropped this access, or the namespace for which it was granted has left."""
+    if not any(Mentions(group)(record.key) for group in intent.groups):
+        return True
+    if only := unit_for(intent, record.key):
+        return bool(record.item) and item_key(record.item).namespace != only
+    if intent.scope.kind is ScopeKind.TENANT and record.unit:
+        return world.owner.get(record.unit) != record.tenant
+    return False
 
 
 def _is_movable(record: Record, scope: ScopeKind) -> bool:
@@ -56,6 +72,9 @@ def _is_movable(record: Record, scope: ScopeKind) -> bool:
 def _related_units(record: Record, scope: ScopeKind, world: Tenancy) -> set[str]:
     namespaces = {record.key.namespace, item_key(record.item).namespace}
     tenants = set(filter(None, (record.tenant, *map(world.owner.get, namespaces))))
+    if not record.unit and not tenants:  # after scope None, only the name can show whose it is
+        tenants = {name for name in world.tenants if name in record.key.name}
+        namespaces |= {name for name in world.namespaces if name in record.key.name}
     return tenants if scope is ScopeKind.TENANT else namespaces.union(*map(world.members, tenants))
 
 

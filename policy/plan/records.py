@@ -7,7 +7,7 @@ from operator import attrgetter
 from apis.intent import Creation
 from apis.problems import Conflict, Forbidden, Gone, Invalid, Problem, Stale
 from apis.reasons import KEPT, Reason
-from apis.record import MESSAGE_LIMIT, Record
+from apis.record import MESSAGE_LIMIT, SHARED, Record
 from policy.kube.conditions import cut
 from policy.kube.timestamps import format_time
 from policy.plan.decide import OLD_KEYS, TRIED, Decision, Owner, Verb, conflict_basis, spares_keys
@@ -51,7 +51,8 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
 def attributed(record: Record, desired: Desired) -> Record:
     """The record of a target that is rendered, but not applied. Its former item would prune it."""
     unit = desired.unit if record.item or desired.item or record.sharers or desired.sharers else record.unit
-    return replace(record, group_id=desired.group_id, unit=unit, item=desired.item, sharers=desired.sharers)
+    tenant = desired.tenant if record.unit == SHARED != unit else record.tenant
+    return replace(record, group_id=desired.group_id, unit=unit, tenant=tenant, item=desired.item, sharers=desired.sharers)
 
 
 def announce(decision: Decision, owner: Owner) -> Record | None:

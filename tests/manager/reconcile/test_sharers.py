@@ -45,7 +45,7 @@ def after(stored, working="", failing="", *, unplanned=None, target=SECRET, scop
     rendering.unmerged = [replace(target, unit=unit, item=item) for unit, item in parts(working)]
     rendering.desired, _ = distinct(without_rivals(rendering.unmerged, records, rendering.failed_items)[0])
     [desired] = with_sharers(rendering, records, is_unplanned=unplanned and unplanned.__contains__).values()
-    return attributed(record(desired), desired)
+    return attributed(record(desired, generated=desired.generated), desired)
 
 
 def assert_listed(stored, text, scope=ScopeKind.NAMESPACE):
@@ -135,3 +135,9 @@ def test_a_shared_target_leaves_the_scope_with_the_last_of_its_units(scope, unit
 def test_both_forms_of_the_inventory_store_the_list():
     records = {SECRET.key: after(None, "a b/x")}
     assert records_of(status_items(records.values())) == decode(encode("s", 1, records)) == records
+
+
+@pytest.mark.parametrize(("before", "recorded"), [("a b", "wind"), ("a/x", "solar")])
+def test_a_shared_target_that_cannot_be_applied_gets_the_tenant_of_its_last_unit(before, recorded):
+    stored = attributed(after(None, before), replace(SECRET, unit="wind", tenant="wind"))
+    assert (stored.unit, stored.tenant, stored.sharers) == ("wind", recorded, "")

@@ -91,3 +91,12 @@ def test_an_item_that_fails_after_an_edit_of_the_scope_keeps_the_data_that_it_ma
     old = record(want(name, kind=kind), item=item)
     assert is_known(rendering, by_tenant, WORLD, old) is not kept
     assert not is_known(Rendering(unknown={"solar"}), by_tenant, WORLD, old)
+
+
+@pytest.mark.parametrize(
+    ("kind", "unknown", "kept"),
+    [("PersistentVolumeClaim", "forbidden", True), ("PersistentVolumeClaim", "", False), ("Secret", "forbidden", False)],
+)
+def test_the_data_of_scope_tenant_stays_while_all_namespaces_are_rendered_without_their_tenants(kind, unknown, kept):
+    old = record(want(kind=kind), unit="solar")
+    assert is_known(Rendering(), intent(ScopeKind.ALL_NAMESPACES), replace(WORLD, unknown=unknown), old) is not kept

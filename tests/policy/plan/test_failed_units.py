@@ -11,7 +11,8 @@ from policy.plan.items import may_be_kept_elsewhere
 from policy.tenancy import Tenancy
 from tests.support.build import record, want
 
-WORLD = Tenancy({}, {}, {"dev": "solar", "prod": "solar", "mill": "wind"})
+OWNERS = {"dev": "solar", "prod": "solar", "mill": "wind"}
+WORLD = Tenancy({"solar": {}, "wind": {}}, {name: {} for name in OWNERS}, OWNERS)
 UNITS = {"Namespace": {"dev", "prod", "mill"}, "Tenant": {"solar", "wind"}, "None": {""}}
 APIS = {"ClusterRole": "rbac.authorization.k8s.io/v1", "PriorityClass": "scheduling.k8s.io/v1"}
 CLAIM = "PersistentVolumeClaim"
@@ -42,6 +43,13 @@ def keepers(found, scope, group=TEMPLATE):
         ("ConfigMap", "dev/a", "", "Namespace", {"dev"}),
         ("ConfigMap", "central/a", "", "Tenant", {"solar", "wind"}),
         ("Secret", "dev/a", "", "Tenant", {"solar"}),
+        ("Secret", "mill/a", "mill", "Tenant", set()),
+        ("Secret", "dev/wind", "", "Tenant", {"solar"}),
+        ("Secret", "dev/a", "solar", "Namespace", {"dev"}),
+        ("Secret", "mill/a", "mill", "None", {""}),
+        ("ClusterRole", "view-wind", "", "Tenant", {"wind"}),
+        ("ClusterRole", "view-wind", "", "Namespace", {"mill"}),
+        ("ClusterRole", "view-dev", "", "Namespace", {"dev"}),
         ("ClusterRole", "a", "dev", "Tenant", {"solar"}),
         ("ClusterRole", "a", "solar", "Namespace", set()),
         ("PriorityClass", "solar", "solar", "Namespace", {"dev", "prod"}),
@@ -98,3 +106,8 @@ def test_a_literal_name_does_not_show_whose_data_it_is(group):
 @pytest.mark.parametrize(("generated", "units"), [(False, set()), (True, {"mill"})])
 def test_a_central_namespace_keeps_only_the_data_of_a_removed_for_each(generated, units):
     assert keepers(recorded("Secret", "mill/a", "dev", item="Pod dev/a", generated=generated), "Namespace") == units
+
+
+@pytest.mark.parametrize(("kind", "units"), [("Secret", set()), ("ConfigMap", {"solar"})])
+def test_access_that_the_spec_has_dropped_does_not_pass_to_the_new_scope(kind, units):
+    assert keepers(recorded(kind, "dev/a", "dev"), "Tenant", Group("g")) == units
