@@ -143,6 +143,8 @@ def _about_map(steps: tuple[Step, ...], name: str, owner: dict[str, Any], *, pub
         return [key for key in value if public or key in _KUBERNETES] if isinstance(value, dict) else []
 
     if name == "status" and "metadata" in owner:
+        if steps[:1] in (("item",), ("context",)):
+            return "set `status: true` in its query, and skip objects that have no status yet with `where: has(item.status)`"
         return "templates cannot read the status of an object"
     places = [(steps, keys(owner)), *(((*steps, part), keys(owner.get(part))) for part in ("metadata", "spec"))]
     exact = [(*place, key) for place, found in places for key in found if key.lower() == name.lower()]

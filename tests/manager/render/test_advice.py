@@ -97,6 +97,7 @@ def test_admission_suggests_the_fix(text: str, advice: str) -> None:
         ("{{ tenant.owners | length }}", "did you mean `tenant.spec.owners`?"),
         ("{{ tenant.metdata.name }}", "did you mean `tenant.metadata`?"),
         ("{{ tenant.status.size }}", "cannot read the status"),
+        ("{{ context.secrets[0].status.a }}", "set `status: true` in its query"),
         ("a-{{namespace}}", "did you mean `namespace.metadata.name`?"),
         ("{{ namespace.metadata.labels.team }}", "`namespace.metadata.labels.team` is not defined: set the label;"),
         ("{{ namespace.metadata.labels.cost_centre }}", "did you mean `namespace.metadata.labels['cost-centre']`?"),
