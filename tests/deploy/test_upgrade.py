@@ -157,13 +157,12 @@ def test_install_upgrade_and_uninstall_with_kubectl(
         done = subprocess.run(command, capture_output=True, text=True, timeout=scaled(120), check=False)
         assert done.returncode == 0, done.stderr
 
-    exercise(
-        own,
-        checkouts,
-        lambda folder: kubectl("apply", f"--server-side={before if folder == checkouts[0] else after}", "-k", str(folder)),
-        lambda: kubectl("delete", "-k", str(checkouts[1])),
-        clears=not after,
-    )
+    def apply(folder: Path) -> None:
+        server_side = before if folder == checkouts[0] else after
+        is_switch = server_side and not before
+        kubectl("apply", f"--server-side={server_side}", f"--force-conflicts={is_switch}", "-k", str(folder))
+
+    exercise(own, checkouts, apply, lambda: kubectl("delete", "-k", str(checkouts[1])), clears=not after)
 
 
 @pytest.mark.sampled(3)
