@@ -67,7 +67,7 @@ def with_sharers(
     desired = as_shared(rendering.desired, records, frozen, whole=is_unplanned is None, kept=kept)
     shared = (key for key in sharers if is_shared(desired[key]))
     lists = {key: rendering.sharers.rendered(records.get(key), sharers[key], is_unplanned) for key in shared}
-    return desired | {key: replace(desired[key], sharers=text) for key, text in lists.items()}
+    return desired | {key: replace(desired[key], sharers=text) for key, text in lists.items()} if lists else desired
 
 
 def _sharers_of_access(rendering: Rendering, records: RecordIndex) -> dict[Key, set[Sharer]]:

@@ -9,7 +9,7 @@ from apis.intent import Intent, ScopeKind
 from apis.parts import item_key
 from apis.record import SHARED, Record
 from policy.kube.contents import has_data, is_access
-from policy.plan.mentions import Mention, Mentions, unit_for
+from policy.plan.mentions import Mention, mentions_in, unit_for
 from policy.tenancy import Tenancy
 
 
@@ -48,7 +48,7 @@ def _candidates(record: Record, intent: Intent, world: Tenancy) -> set[str] | No
 
 def _has_ended(record: Record, intent: Intent, world: Tenancy) -> bool:
     """Whether the spec has dropped this access, or the namespace for which it was granted has left."""
-    if not any(Mentions(group)(record.key) for group in intent.groups):
+    if not mentions_in(intent)(record.key):
         return True
     if only := unit_for(intent, record.key):
         return bool(record.item) and item_key(record.item).namespace != only
@@ -85,11 +85,7 @@ def _suits_any_unit(record: Record, intent: Intent, world: Tenancy) -> bool:
         return False
     owners = list(filter(None, (record.unit, record.tenant)))
     named = [text for text in (key.namespace, key.name) if any(owner in text for owner in owners)]
-    if not all(_is_literal(text, intent) for text in named):
+    if not all(text in mentions_in(intent).text for text in named):
         return False
     least = Mention.EXACT if is_access(key, generated=record.generated) else Mention.POSSIBLE
-    return any(Mentions(group)(key) >= least for group in intent.groups)
-
-
-def _is_literal(name: str, intent: Intent) -> bool:
-    return any(name in f"{group.targets} {group.template}" for group in intent.groups)
+    return mentions_in(intent)(key) >= least

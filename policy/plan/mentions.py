@@ -1,7 +1,9 @@
 """Determines whether a group may have a target, from its text and without rendering it."""
 
 import re
+from dataclasses import dataclass, field
 from enum import IntEnum
+from functools import lru_cache
 
 from apis.intent import Group, Intent, ScopeKind
 from apis.meta import Key, text_at
@@ -56,6 +58,36 @@ class Mentions:
 
     def _template_names(self, name: str) -> bool:
         return any(name.startswith(text) if more else name == text for text, more in self._names)
+
+
+class SpecMentions:
+    """The kinds and names in all groups of a parent."""
+
+    def __init__(self, intent: Intent) -> None:
+        self._groups = [Mentions(group) for group in intent.groups]
+        self.text = " ".join(f"{group.targets} {group.template}" for group in intent.groups)
+
+    def __call__(self, key: Key) -> Mention:
+        """The clearest reference to this target."""
+        return max((mentions(key) for mentions in self._groups), default=Mention.NONE)
+
+
+def mentions_in(intent: Intent) -> SpecMentions:
+    """The last result is kept, because a plan asks once for each record."""
+    return _mentions_in(_ByIdentity(id(intent), intent))
+
+
+@dataclass(frozen=True)
+class _ByIdentity:
+    """A cache key for an Intent, which is not hashable. The reference keeps its id from being reused."""
+
+    id: int
+    intent: Intent = field(compare=False)
+
+
+@lru_cache(maxsize=1)
+def _mentions_in(key: _ByIdentity) -> SpecMentions:
+    return SpecMentions(key.intent)
 
 
 def may_name_namespace(group: Group, namespace: str) -> bool:
