@@ -20,6 +20,7 @@ NAME_LABEL = "kubernetes.io/metadata.name"
 SYSTEM_PREFIX = "kube-"
 """Kubernetes reserves the namespaces with this prefix."""
 
+BY_NAMESPACE = (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES)
 WITH_TENANTS = (ScopeKind.NAMESPACE, ScopeKind.TENANT)
 """The scopes whose units depend on Tenants."""
 
@@ -353,7 +354,7 @@ def covers(intent: Intent, world: Tenancy, namespace: str, *, reserved: frozense
 def in_scope(intent: Intent, world: Tenancy, namespace: str) -> bool:
     """Whether a namespace exists and the scope selects it, even if it is reserved."""
     scope, manifest = intent.scope, world.namespaces.get(namespace)
-    if scope.kind not in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES) or manifest is None or terminating(manifest):
+    if scope.kind not in BY_NAMESPACE or manifest is None or terminating(manifest):
         return False
     if scope.kind == ScopeKind.ALL_NAMESPACES:
         return _matches(intent, world, namespace)

@@ -135,8 +135,8 @@ class ProcessedItem(Ruled):
     item_digest: str | None = None
     """A digest of that item, with which a rollout recognises its edits."""
     sharers: str | None = None
-    """For a role, a binding or a Secret that up to 100 namespaces, Tenants or items render: the scope, and then each of
-    them. An item appears as a digest."""
+    """For a role, a binding or a Secret that several namespaces, Tenants or items render: up to 100 entries of the form
+    `TENANT/NAMESPACE/ITEM`. An item appears as a digest, or as `*` if the items are too many."""
     basis: str | None = None
     """Present if sources decide whether the target is rendered: `shared`, or a digest of the inputs outside its namespace."""
     generated: bool | None = None

@@ -20,7 +20,7 @@ from manager.reconcile.sources import Source
 from manager.reconcile.state import ParentState
 from policy.indexes import Index, tracked
 from policy.ssa.ownership import Live
-from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, covers, in_scope, is_reserved, labels_of
+from policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy, TenantSource, covers, in_scope, is_reserved, labels_of
 
 ANY_CHANGE_MATTERS = frozenset(
     {Reason.FIELD_TAKEN, Reason.TERMINATING, Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED, Reason.HANDOVER_PENDING}
@@ -217,7 +217,7 @@ class Triggers:
         """Whether the status may have to change, although the changed namespaces and Tenants are not units of the parent."""
         if state.last_plan.hints.unmatched and not intent.scope.home:
             return True
-        by_namespace = intent.family is Family.NATIVE and intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES)
+        by_namespace = intent.family is Family.NATIVE and intent.scope.kind in BY_NAMESPACE
         if not by_namespace:
             return False
         reserved = (name for name in change.namespaces if is_reserved(name, self.reserved))

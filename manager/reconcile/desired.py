@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from itertools import chain, groupby
 
-from apis.intent import NO_GROUP, Group, GroupRef, Intent, ScopeKind
+from apis.intent import NO_GROUP, Group, GroupRef, Intent
 from apis.meta import Key, Ref
 from apis.parts import is_single, part
 from apis.problems import Invalid, Problem
@@ -33,7 +33,7 @@ from policy.plan.sharers import Sharers
 from policy.ssa.lineage import NO_LINEAGE, Lineage
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
-from policy.tenancy import Unit, serves
+from policy.tenancy import BY_NAMESPACE, Tenancy, Unit, serves
 
 Answer = RenderedInstance | list[Document] | Problem
 
@@ -50,20 +50,21 @@ class Rendering:
     failed: dict[str, Problem] = field(default_factory=dict)  # the units that could not be rendered at all
     observed: dict[Key, Live | None] = field(default_factory=dict)  # the live state on which a manifest depends
     failed_items: FailedItems = field(default_factory=FailedItems)
-    sharers: Sharers = field(default_factory=Sharers)
     unmerged: list[Desired] = field(default_factory=list)  # each accepted rendering, with its own unit and item
 
     def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None, group: GroupRef = NO_GROUP) -> None:
         """Record a problem. The desired targets of this unit are then not fully known."""
         self.problems.append(UnitProblem(unit, problem, source, ref, group))
         self.unknown.add(unit)
-        self.sharers.fail(unit)
 
     def fail_item(self, unit: str, item: str, group: Group, ref: GroupRef, problem: Problem) -> None:
         """Record the problem of one item. The other targets of its unit are still known."""
         self.problems.append(UnitProblem(unit, problem, ref.path, group=ref, item=item))
         self.failed_items.add(unit, item, group)
-        self.sharers.fail(unit, item)
+
+    def sharers(self, intent: Intent, world: Tenancy) -> Sharers:
+        """The effect of the problems on shared access."""
+        return Sharers(intent, world, self.unknown, self.failed_items)
 
 
 async def render(
@@ -76,7 +77,7 @@ async def render(
     now: datetime,
 ) -> Rendering:
     """Render all groups for these units. Of the units in `inputs.only_items`, only those items are rendered."""
-    result = Rendering(failed_items=FailedItems(intent), sharers=Sharers(intent.scope.kind))
+    result = Rendering(failed_items=FailedItems(intent))
     groups = list(zip(intent.groups, group_refs(intent), strict=True))
     subjects = [
         Subject(unit, group, ref)
@@ -121,8 +122,7 @@ def _note_answer(result: Rendering, inputs: Inputs, origin: Origin, answer: Answ
     unit, group, ref, item = origin.subject
     for key, problem in origin.undecided:
         result.problems.append(UnitProblem(unit.key, problem, ref.path, group=ref, item=item, only=key))
-        result.failed_items.targets.add(key)
-        result.sharers.fail(unit.key, item, key)
+        result.failed_items.add_copy(unit.key, item, key)
 
     if isinstance(answer, RenderedInstance):
         _record_instance(result, unit, answer, ref)
@@ -187,7 +187,7 @@ def _report_findings(inputs: Inputs, subject: Subject, documents: list[Document]
 
 def _mark_sources(result: Rendering, inputs: Inputs, intent: Intent) -> None:
     """Mark the targets that the parent also reads."""
-    by_namespace = intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES)
+    by_namespace = intent.scope.kind in BY_NAMESPACE
     for key, use in inputs.uses().items():
         if key in result.desired:
             as_source = replace(use, shared=use.shared and by_namespace)

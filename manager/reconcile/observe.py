@@ -43,9 +43,10 @@ async def observe_targets(
     keys = records.of(None if request.frozen else request.units)
     unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.noted]
     known = partial(is_known, rendering, inputs.intent, plan_ctx.tenancy)
+    sharers = rendering.sharers(inputs.intent, plan_ctx.tenancy)
     leaving = (sparing_hooks(record, hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
     return staying + await gathered(
-        _unrendered_item(live_reader, parent, rendering.sharers.narrowed(record), known=known(record), request=request)
+        _unrendered_item(live_reader, parent, sharers.narrowed(record), known=known(record), request=request)
         for record in leaving
     )
 

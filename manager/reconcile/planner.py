@@ -119,7 +119,8 @@ async def plan_units(
         return inputs, await render(plan_ctx, inputs, intent, owner, units, records, request.now)
 
     inputs, rendering = await (plan_ctx.memory.run(rendered, _rewinding(reads)) if plan_ctx.memory else rendered())
-    rendering.desired = desired = with_sharers(rendering, records, frozen, _unplanned(request, selection, frozen))
+    is_unplanned = _unplanned(request, selection, frozen)
+    rendering.desired = desired = with_sharers(rendering, intent, plan_ctx.tenancy, records, frozen, is_unplanned)
     # The index does not show Capsule's field managers, and a target that is about to be frozen is never repaired later.
     unindexed = owner.predecessor or (owner.final and is_restored(parent))
     fresh = request.fresh.union(desired if unindexed else desired.keys() & records.keys() if owner.final else ())

@@ -11,6 +11,7 @@ from policy.agenda.results import Selected, Units
 from policy.plan.batching import LANES, batch_size
 from policy.plan.changes import withdrawal
 from policy.plan.items import may_be_kept_elsewhere
+from policy.plan.scope_edits import previous_unit
 from policy.rollout.progress import Phase
 from policy.tenancy import Tenancy, select
 
@@ -35,7 +36,8 @@ def _waits_for_another_unit(state: ParentState, intent: Intent, world: Tenancy) 
     problems = list(state.last_plan.all_problems())
     failed = {problem.unit for problem in problems if not problem.item and problem.only is None}
     leaving = (state.records[key] for key in state.leaving) if problems else ()
-    return any(record.unit not in failed and may_be_kept_elsewhere(record, intent, world) for record in leaving)
+    of_others = (record for record in leaving if record.unit not in failed or previous_unit(record, intent))
+    return any(may_be_kept_elsewhere(record, intent, world) for record in of_others)
 
 
 def _with_separable_parts(state: ParentState, requested: frozenset[str]) -> Units:

@@ -9,10 +9,10 @@ from apis.record import SHARED, Record
 from manager.reconcile.desired import Rendering
 from policy.kube.contents import has_data, is_access
 from policy.plan.batching import as_shared
-from policy.plan.failed_units import may_change_unit, may_pass_to
+from policy.plan.failed_units import has_unit_among, is_kept_by, may_change_unit, may_pass_to
 from policy.plan.items import has_left_tenant
 from policy.plan.mentions import has_unknown_unit
-from policy.plan.sharers import Sharer, is_shared, listed_sharers
+from policy.plan.sharers import Sharer, Sharers, is_shared, listed_sharers
 from policy.record_index import RecordIndex
 from policy.ssa.payload import Desired
 from policy.tenancy import WITH_TENANTS, Tenancy, lacks_tenant
@@ -26,18 +26,15 @@ def is_known(rendering: Rendering, intent: Intent, world: Tenancy, record: Recor
         return False
     if has_left_tenant(record, intent, world):
         return True
-    if listed_sharers(record, intent.scope.kind):
-        units = {sharer.unit for sharer in rendering.sharers.failed(record)}
-        return not units or (units.isdisjoint(rendering.unknown) and not rendering.failed_items.keep(record))
+    if listed_sharers(record):
+        return not rendering.sharers(intent, world).failed(record)
     if rendering.failed_items.keep(record):
         return False
     if has_unknown_unit(record, intent):
         return not rendering.problems
-    if _has_failed_unit(rendering, record):
+    if is_kept_by(rendering.unknown, record, intent, world):
         return False
-    return not any(
-        may_pass_to(units, record, intent, world) for units in (rendering.unknown, rendering.failed_items.units_for(record))
-    )
+    return not may_pass_to(rendering.failed_items.units_for(record), record, intent, world)
 
 
 def _lacks_tenant(record: Record, intent: Intent, world: Tenancy) -> bool:
@@ -55,31 +52,34 @@ def unresolved_shared(rendering: Rendering, intent: Intent, world: Tenancy, reco
 
 def with_sharers(
     rendering: Rendering,
+    intent: Intent,
+    world: Tenancy,
     records: RecordIndex,
     frozen: frozenset[str] = frozenset(),
     is_unplanned: Callable[[str], bool] | None = None,
 ) -> dict[Key, Desired]:
     """The desired targets. One that also belongs to a failed or an unplanned unit stays shared."""
-    sharers = _sharers_of_access(rendering, records)
-    kept = {key for key, found in sharers.items() if len({sharer.unit for sharer in found}) > 1}
+    failures = rendering.sharers(intent, world)
+    sharers = _sharers_of_access(rendering, failures, records)
+    kept = {key for key, found in sharers.items() if len(found) > 1 and len({sharer.unit.key for sharer in found}) > 1}
     kept |= _kept_in_doubt(rendering, records, sharers.keys())
     kept = {key for key in kept if key in records and rendering.desired[key].unit != SHARED}
     desired = as_shared(rendering.desired, records, frozen, whole=is_unplanned is None, kept=kept)
     shared = (key for key in sharers if is_shared(desired[key]))
-    lists = {key: rendering.sharers.rendered(records.get(key), sharers[key], is_unplanned) for key in shared}
+    lists = {key: failures.rendered(records.get(key), sharers[key], is_unplanned) for key in shared}
     return desired | {key: replace(desired[key], sharers=text) for key, text in lists.items()} if lists else desired
 
 
-def _sharers_of_access(rendering: Rendering, records: RecordIndex) -> dict[Key, set[Sharer]]:
+def _sharers_of_access(rendering: Rendering, failures: Sharers, records: RecordIndex) -> dict[Key, set[Sharer]]:
     """For each rendered role, binding and Secret, the units and items that render it or keep it by failing."""
     found: dict[Key, set[Sharer]] = {}
     for target in rendering.unmerged:
         key = target.key
         if is_access(key, generated=target.generated) and key in rendering.desired:
-            found.setdefault(key, set()).add(Sharer.of(target.unit, target.item))
+            found.setdefault(key, set()).add(Sharer.of(target, failures.intent.scope.kind))
     for key, sharers in found.items() if rendering.problems else ():
         if key in records:
-            sharers.update(rendering.sharers.failed_beside(records[key], rendering.desired[key], sharers))
+            sharers.update(failures.failed_beside(records[key], rendering.desired[key], sharers))
     return found
 
 
@@ -90,10 +90,6 @@ def _kept_in_doubt(rendering: Rendering, records: RecordIndex, access: Set[Key])
         record = records.get(key)
         if record is None or target.unit == record.unit or key in access:
             continue
-        if rendering.failed_items.share(record, target) or (has_data(record) and _has_failed_unit(rendering, record)):
+        if rendering.failed_items.share(record, target) or (has_data(record) and has_unit_among(rendering.unknown, record)):
             kept.add(key)
     return kept
-
-
-def _has_failed_unit(rendering: Rendering, record: Record) -> bool:
-    return bool(rendering.unknown) if record.unit == SHARED else record.unit in rendering.unknown

@@ -7,8 +7,9 @@ from apis.intent import Intent, ScopeKind
 from apis.record import SHARED, Record
 from policy.plan.items import has_left_tenant
 from policy.plan.mentions import may_name_namespace
+from policy.plan.scope_edits import present_units, previous_unit
 from policy.plan.sharers import listed_sharers
-from policy.tenancy import WITH_TENANTS, Tenancy, covers, matches, selects_tenant
+from policy.tenancy import WITH_TENANTS, Tenancy, Unit, covers, matches, selects_tenant
 
 
 def departures(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> Callable[[Record], bool]:
@@ -33,15 +34,20 @@ def departures(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> Call
     def is_selected(tenant: str) -> bool:
         return tenant in world.tenants and selects_tenant(scope.tenants, world.tenants[tenant])
 
+    def remains(unit: Unit, record: Record) -> bool:
+        is_unit = is_selected if scope.kind == ScopeKind.TENANT else is_served
+        return any(not name or is_unit(name) for name in present_units(unit, record, intent, world))
+
     def has_left(record: Record) -> bool:
         unit = record.unit
-        if unknown or scope.kind == ScopeKind.NONE:
+        if unknown:
             return False
         if has_left_tenant(record, intent, world):
             return True
-        if unit == SHARED and (sharers := listed_sharers(record, scope.kind)):
-            remains = is_selected if scope.kind == ScopeKind.TENANT else is_served
-            return not any(remains(sharer.unit) for sharer in sharers)
+        if units := _units_of_access(record, intent):
+            return not any(remains(each, record) for each in units)
+        if scope.kind == ScopeKind.NONE:
+            return False
         if scope.kind == ScopeKind.TENANT:
             is_tenant = unit != "" and unit == record.tenant
             return is_tenant and not is_selected(unit)
@@ -51,3 +57,13 @@ def departures(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> Call
         return is_namespace and not is_served(unit)
 
     return has_left
+
+
+def _units_of_access(record: Record, intent: Intent) -> set[Unit]:
+    """The units of a role, a binding or a Secret that is shared, or from before an edit of the scope."""
+    if record.unit == SHARED:
+        return {sharer.unit for sharer in listed_sharers(record)}
+    if not record.group_id:  # stored by release 0.3.0 or earlier, and an upgrade alone deletes nothing
+        return set()
+    previous = previous_unit(record, intent)
+    return {previous} if previous and previous.key else set()

@@ -1,4 +1,4 @@
-"""Keeps a target for a unit that has failed to render, although its record names another unit.
+"""Decides which failed units keep a target. Its record may name another unit.
 
 An edit of the scope gives all targets to new units. Data also moves with its namespace, or if other units are selected.
 """
@@ -9,17 +9,32 @@ from apis.intent import Intent, ScopeKind
 from apis.parts import item_key
 from apis.record import SHARED, Record
 from policy.kube.contents import has_data, is_access
-from policy.plan.mentions import Mention, mentions_in, unit_for
+from policy.plan.mentions import mentions_in, unit_for
+from policy.plan.scope_edits import keeping_units, previous_unit
 from policy.tenancy import Tenancy
 
 
 def may_change_unit(record: Record, intent: Intent, world: Tenancy) -> bool:
-    """Whether the failure of another unit can keep a target."""
-    return _other_units(record, intent, world) != set()
+    """Whether the failure of another unit can keep a target, or may have kept it until now."""
+    return previous_unit(record, intent) is not None or _other_units(record, intent, world) != set()
+
+
+def is_kept_by(failed: Set[str], record: Record, intent: Intent, world: Tenancy) -> bool:
+    """Whether the failure of these whole units keeps a target that has no list of sharers."""
+    if not failed:
+        return False
+    if unit := previous_unit(record, intent):
+        return not failed.isdisjoint(keeping_units(unit, record, intent, world))
+    return has_unit_among(failed, record) or may_pass_to(failed, record, intent, world)
+
+
+def has_unit_among(units: Set[str], record: Record) -> bool:
+    """Whether one of these units may have rendered a target."""
+    return bool(units) if record.unit == SHARED else record.unit in units
 
 
 def may_pass_to(failed: Set[str], record: Record, intent: Intent, world: Tenancy) -> bool:
-    """Whether one of these units may render a target in place of the recorded unit."""
+    """Whether one of these units may render a target in place of the recorded unit. For access, see `scope_edits`."""
     if not failed:
         return False
     others = _other_units(record, intent, world)
@@ -28,15 +43,8 @@ def may_pass_to(failed: Set[str], record: Record, intent: Intent, world: Tenancy
 
 def _other_units(record: Record, intent: Intent, world: Tenancy) -> set[str] | None:
     """The units to which a target may pass, or None for all."""
-    if intent.instance is not None or record.unit == SHARED:
+    if intent.instance is not None or record.unit == SHARED or is_access(record.key, generated=record.generated):
         return set()
-    units = _candidates(record, intent, world)
-    if units != set() and is_access(record.key, generated=record.generated) and _has_ended(record, intent, world):
-        return set()
-    return units
-
-
-def _candidates(record: Record, intent: Intent, world: Tenancy) -> set[str] | None:
     scope = intent.scope.kind
     only = unit_for(intent, record.key)
     if only or scope is ScopeKind.NONE:
@@ -44,17 +52,6 @@ def _candidates(record: Record, intent: Intent, world: Tenancy) -> set[str] | No
     if not _is_movable(record, scope):
         return set()
     return None if _suits_any_unit(record, intent, world) else _related_units(record, scope, world) - {"", record.unit}
-
-
-def _has_ended(record: Record, intent: Intent, world: Tenancy) -> bool:
-    """Whether the spec has dropped this access, or the namespace for which it was granted has left."""
-    if not mentions_in(intent)(record.key):
-        return True
-    if only := unit_for(intent, record.key):
-        return bool(record.item) and item_key(record.item).namespace != only
-    if intent.scope.kind is ScopeKind.TENANT and record.unit:
-        return world.owner.get(record.unit) != record.tenant
-    return False
 
 
 def _is_movable(record: Record, scope: ScopeKind) -> bool:
@@ -65,8 +62,7 @@ def _is_movable(record: Record, scope: ScopeKind) -> bool:
         return has_data(record) or record.unit != record.tenant
     if record.unit == item_key(record.item).namespace:
         return False
-    # A namespace can have the name of its Tenant, so the scope may be unchanged. In that doubt, access ends.
-    return has_data(record) or (record.unit == record.tenant and not is_access(record.key, generated=False))
+    return has_data(record) or record.unit == record.tenant
 
 
 def _related_units(record: Record, scope: ScopeKind, world: Tenancy) -> set[str]:
@@ -87,5 +83,4 @@ def _suits_any_unit(record: Record, intent: Intent, world: Tenancy) -> bool:
     named = [text for text in (key.namespace, key.name) if any(owner in text for owner in owners)]
     if not all(text in mentions_in(intent).text for text in named):
         return False
-    least = Mention.EXACT if is_access(key, generated=record.generated) else Mention.POSSIBLE
-    return mentions_in(intent)(key) >= least
+    return bool(mentions_in(intent)(key))

@@ -1,13 +1,13 @@
 """Keeps the items of `forEach` independent of each other: their failures, their targets and their namespaces."""
 
 import re
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence, Set
 from dataclasses import replace
 from typing import NamedTuple
 
 from apis.intent import Group, Intent, ScopeKind
 from apis.meta import Key, split_api_version
-from apis.parts import ItemSet, is_several, is_single, item_key, listed_digests, several
+from apis.parts import SEVERAL, ItemSet, digest_of_item, is_several, is_single, item_key, listed_digests, several
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.record import SHARED, Record
@@ -26,6 +26,7 @@ class FailedItems:
         self._kinds = {(split_api_version(query.api_version)[0], query.kind) for query in queries}
         self._units: dict[str, set[str]] = {}  # by item
         self._items = ItemSet()
+        self._by_digest: dict[tuple[str, Key | None], set[str]] = {}  # the units; with a key, only that copy has failed
         self._groups: dict[int, _FailedGroup] = {}
         self._by_tenant = intent is not None and intent.scope.kind is ScopeKind.TENANT
         self.targets: set[Key] = set()  # those that a failure names
@@ -34,11 +35,25 @@ class FailedItems:
         """Record a failure."""
         self._units.setdefault(item, {SHARED}).add(unit)
         self._items.add(item)
+        self._add_digest(unit, item, None)
         if id(group) not in self._groups:
             self._groups[id(group)] = _FailedGroup(group, Mentions(group), {SHARED}, set(), set())
         self._groups[id(group)].units.add(unit)
         self._groups[id(group)].items.add(item_key(item))
         self._groups[id(group)].digests.update(listed_digests(item))
+
+    def add_copy(self, unit: str, item: str, key: Key) -> None:
+        """Record that `where` has failed for one copy. Without `forEach`, the item is empty."""
+        self.targets.add(key)
+        self._add_digest(unit, item, key)
+
+    def _add_digest(self, unit: str, item: str, key: Key | None) -> None:
+        for digest in (item and digest_of_item(item), SEVERAL):
+            self._by_digest.setdefault((digest, key), set()).add(unit)
+
+    def units_of(self, digest: str, only: Key | None = None) -> Set[str]:
+        """The units in which an item has failed, or `only` its copy. SEVERAL stands for any item."""
+        return self._by_digest.get((digest, only), set())
 
     def keep(self, record: Record) -> bool:
         """Whether a failed item may want this target. A record from before an edit does not name its present item."""

@@ -5,9 +5,10 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from functools import lru_cache
 
-from apis.intent import Group, Intent, ScopeKind
+from apis.intent import Group, Intent
 from apis.meta import Key, text_at
 from apis.record import Record
+from policy.tenancy import BY_NAMESPACE
 
 _EXPRESSIONS = re.compile(r"\{[{%#](?:.*[}%#]\}|.*)", re.DOTALL)  # from the first to the last, which may be unclosed
 _NAME = re.compile(r"""\bname["']?:[ \t]*["']?([\w.:-]*)(\{[{%])?""")
@@ -103,7 +104,7 @@ def unit_for(intent: Intent, key: Key) -> str:
     """The only unit that can render a target, or "" if any unit can."""
     if any(may_name_namespace(group, key.namespace) for group in intent.groups):
         return ""
-    return key.namespace if intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES) else ""
+    return key.namespace if intent.scope.kind in BY_NAMESPACE else ""
 
 
 def has_unknown_unit(record: Record, intent: Intent) -> bool:

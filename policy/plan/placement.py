@@ -18,7 +18,7 @@ from policy.ssa.lineage import NO_LINEAGE, Lineage
 from policy.ssa.masking import is_secret
 from policy.ssa.payload import PLAIN, Desired, digest_of, normalise, nulls
 from policy.ssa.placeholders import required_placeholders, without_placeholders
-from policy.tenancy import Unit
+from policy.tenancy import BY_NAMESPACE, Unit
 
 NEEDED_VERBS = frozenset({"get", "patch", "delete"})
 
@@ -212,7 +212,7 @@ def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
             )
             raise Invalid(Reason.CLUSTER_SCOPED, message)
         return ""
-    if where.scope in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES):
+    if where.scope in BY_NAMESPACE:
         if ref.namespace and where.elsewhere:
             return ref.namespace
         if ref.namespace and ref.namespace != where.unit.namespace:

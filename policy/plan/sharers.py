@@ -1,30 +1,41 @@
 """Records which units and items share a role, a binding or a Secret, so that no failure of another one keeps that access.
 
-`Record.sharers` has the scope, and then `UNIT/DIGEST` for each sharer. It is empty if the sharers are unknown or too many.
+`Record.sharers` has `TENANT/NAMESPACE/DIGEST` for each sharer, so an entry keeps its meaning after an edit of the scope.
+If the items are too many, `*` stands for all of a unit. The list is empty if the units are unknown or too many.
 """
 
-from collections.abc import Callable, Collection, Iterable
-from dataclasses import replace
+from collections import Counter
+from collections.abc import Callable, Collection, Set
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from apis.intent import ScopeKind
-from apis.meta import Key
-from apis.parts import MAX_LISTED, digest_of_item, is_several, listed_digests
+from apis.intent import Intent, ScopeKind
+from apis.parts import MAX_LISTED, SEVERAL, digest_of_item, is_several, listed_digests
 from apis.record import SHARED, Record
 from policy.kube.contents import is_access
+from policy.plan.items import FailedItems
+from policy.plan.scope_edits import keeping_units, previous_unit
 from policy.ssa.payload import Desired
+from policy.tenancy import BY_NAMESPACE, Tenancy, Unit
 
 
 class Sharer(NamedTuple):
     """An item in a unit, or the unit's groups without `forEach`."""
 
-    unit: str
-    item: str = ""  # a digest
+    tenant: str
+    namespace: str
+    item: str = ""  # a digest, or SEVERAL
 
     @classmethod
-    def of(cls, unit: str, item: str) -> "Sharer":
-        """The sharer for the name of an item."""
-        return cls(unit, item and digest_of_item(item))
+    def of(cls, target: Record | Desired, scope: ScopeKind) -> "Sharer":
+        """The sharer for the target of one unit and item."""
+        digest = target.item and digest_of_item(target.item)
+        return cls(target.tenant, target.unit, digest) if scope in BY_NAMESPACE else cls(target.unit, "", digest)
+
+    @property
+    def unit(self) -> Unit:
+        """The unit, as it was when it rendered the target."""
+        return Unit(self.namespace or self.tenant, self.tenant, self.namespace)
 
 
 def is_shared(target: Record | Desired) -> bool:
@@ -32,38 +43,41 @@ def is_shared(target: Record | Desired) -> bool:
     return target.unit == SHARED or is_several(target.item)
 
 
-def listed_sharers(record: Record, scope: ScopeKind) -> set[Sharer]:
-    """The sharers in a record. The units of another scope have no meaning."""
-    recorded_scope, *entries = record.sharers.split(" ")
-    return {Sharer(*entry.split("/", 1)) for entry in entries} if recorded_scope == scope and is_shared(record) else set()
+def listed_sharers(record: Record) -> set[Sharer]:
+    """The sharers in a record."""
+    entries = (entry.split("/") for entry in record.sharers.split()) if is_shared(record) else ()
+    return {Sharer(*parts) for parts in entries if len(parts) == len(Sharer._fields)}
 
 
+def _text(sharers: Set[Sharer]) -> str:
+    if len(sharers) > MAX_LISTED:
+        sharers = _without_items(sharers)
+    return " ".join(map("/".join, sorted(sharers))) if len(sharers) <= MAX_LISTED else ""
+
+
+def _without_items(sharers: Set[Sharer]) -> set[Sharer]:
+    """One entry for each unit."""
+    counts = Counter(each.unit for each in sharers)
+    return {each._replace(item=SEVERAL) if counts[each.unit] > 1 else each for each in sharers}
+
+
+@dataclass(frozen=True, slots=True)
 class Sharers:
-    """The failures of one rendering, and their effect on the lists."""
+    """The effect of the failures of one rendering on the lists."""
 
-    def __init__(self, scope: ScopeKind = ScopeKind.NONE) -> None:
-        self._scope = scope
-        self._failed_units: set[str] = set()
-        self._failed_items: dict[str, set[str]] = {}  # the units, by the digest of the item
-        self._undecided: dict[Key, set[Sharer]] = {}
-
-    def fail(self, unit: str, item: str = "", only: Key | None = None) -> None:
-        """Record the failure of a whole unit, of an item, or of `only` one copy."""
-        if only is not None:
-            self._undecided.setdefault(only, set()).add(Sharer.of(unit, item))
-        elif item:
-            self._failed_items.setdefault(digest_of_item(item), set()).add(unit)
-        else:
-            self._failed_units.add(unit)
+    intent: Intent
+    world: Tenancy
+    failed_units: Set[str]
+    failed_items: FailedItems
 
     def failed(self, record: Record) -> set[Sharer]:
-        """The sharers of a target that have failed. Without a list, an item counts in any unit."""
-        found = {each for each in self._recorded(record) if self._has_failed(each, record.key)}
-        if found or listed_sharers(record, self._scope):
+        """The sharers that keep a target by failing. Without a list, an item counts in any unit."""
+        found = {each for each in self._recorded(record) if self._has_failed(each, record)}
+        if found or listed_sharers(record):
             return found
         if not is_shared(record) and not record.item_digest:  # all units read its item
             return set()
-        return {Sharer(unit, item) for item in listed_digests(record.item) for unit in self._failed_items.get(item, ())}
+        return {self._in_unit(unit, item) for item in listed_digests(record.item) for unit in self.failed_items.units_of(item)}
 
     def failed_beside(self, record: Record, target: Desired, rendering: Collection[Sharer]) -> set[Sharer]:
         """The failed sharers of a target that others still render. None keeps access that it has never granted."""
@@ -73,30 +87,41 @@ class Sharers:
         recorded = self._recorded(record)
         return {each for each in self.failed(record) if each in recorded or each.item not in working}
 
-    def rendered(self, record: Record | None, sharers: Iterable[Sharer], is_unplanned: Callable[[str], bool] | None) -> str:
+    def rendered(self, record: Record | None, sharers: Set[Sharer], is_unplanned: Callable[[str], bool] | None) -> str:
         """The list of a rendered target. A plan of some units leaves the entries of the others, and cannot begin a list."""
         if is_unplanned is None or record is None:
-            return self._text(set(sharers))
+            return _text(sharers)
         recorded = self._recorded(record)
         if not recorded and record.unit == SHARED:
             return ""
-        return self._text({each for each in recorded if is_unplanned(each.unit)}.union(sharers))
+        others = {each for each in recorded if (units := self._units(each, record)) and all(map(is_unplanned, units))}
+        return _text(others.union(sharers))
 
     def narrowed(self, record: Record) -> Record:
         """The record of a target that nothing renders. If some sharers have failed, the others have dropped it."""
         if not is_shared(record) or not is_access(record.key, generated=record.generated):
             return record
-        if self._failed_units and not listed_sharers(record, self._scope):
+        if self.failed_units and not listed_sharers(record):
             return record
-        return replace(record, sharers=self._text(self.failed(record)) or record.sharers)
+        return replace(record, sharers=_text(self.failed(record)) or record.sharers)
 
     def _recorded(self, record: Record) -> set[Sharer]:
-        return listed_sharers(record, self._scope) if is_shared(record) else {Sharer.of(record.unit, record.item)}
+        if is_shared(record):
+            return listed_sharers(record)
+        only = Sharer.of(record, self.intent.scope.kind)
+        unit = previous_unit(record, self.intent) or only.unit
+        return {Sharer(unit.tenant, unit.namespace, only.item)}
 
-    def _has_failed(self, sharer: Sharer, key: Key) -> bool:
-        if sharer.unit in self._failed_units:
+    def _in_unit(self, unit: str, item: str) -> Sharer:
+        if self.intent.scope.kind in BY_NAMESPACE:
+            return Sharer(self.world.owner.get(unit, ""), unit, item)
+        return Sharer(unit, "", item)
+
+    def _units(self, sharer: Sharer, record: Record) -> Set[str]:
+        return keeping_units(sharer.unit, record, self.intent, self.world)
+
+    def _has_failed(self, sharer: Sharer, record: Record) -> bool:
+        units = self._units(sharer, record)
+        if units & self.failed_units or units & self.failed_items.units_of(sharer.item, record.key):
             return True
-        return sharer.unit in self._failed_items.get(sharer.item, ()) or sharer in self._undecided.get(key, ())
-
-    def _text(self, sharers: Collection[Sharer]) -> str:
-        return " ".join([self._scope, *map("/".join, sorted(sharers))]) if 0 < len(sharers) <= MAX_LISTED else ""
+        return bool(units & self.failed_items.units_of(sharer.item)) and self.failed_items.keep(record)

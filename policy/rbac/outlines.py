@@ -5,18 +5,18 @@ from dataclasses import replace
 from apis.copyhold.globalresourcepermittemplate import GlobalResourcePermitTemplateSpec
 from apis.copyhold.labels import to_selector
 from apis.copyhold.resourcepermittemplate import ResourcePermitTemplateSpec
-from apis.intent import Group, Identity, Intent, ScopeKind
+from apis.intent import Group, Identity, Intent
 from apis.meta import Manifest
 from apis.record import Record
 from policy.plan.failures import some
 from policy.rbac.needs import EVERYWHERE, Outline
 from policy.rbac.placeholders import placeholder
-from policy.tenancy import SYSTEM_PREFIX, Tenancy, fixed_names
+from policy.tenancy import BY_NAMESPACE, SYSTEM_PREFIX, Tenancy, fixed_names
 
 
 def of_parent(intent: Intent, world: Tenancy, records: tuple[Record, ...]) -> tuple[Outline, list[str]]:
     """The outline of a TenantResource or a GlobalTenantResource, and the warnings about its namespaces."""
-    home, per_namespace = intent.scope.home, intent.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES)
+    home, per_namespace = intent.scope.home, intent.scope.kind in BY_NAMESPACE
     if not home:
         return Outline(intent.groups, per_namespace=per_namespace, records=records), []
     if tenant := world.owner.get(home):

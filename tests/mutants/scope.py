@@ -13,6 +13,7 @@ SCOPE = {
     # Whether a target is unwanted, and how it is pruned.
     "manager.reconcile.unresolved": "*",
     "policy.plan.failed_units": "*",
+    "policy.plan.scope_edits": "*",
     "policy.plan.sharers": "*",
     "policy.plan.decide": "decide _decide_unwanted after_delete _prune _stays_for_another _awaits_own_finalizer",
     "policy.plan.provenance": "is_managed restored_origin was_created has_lost_ownership is_taken_over",

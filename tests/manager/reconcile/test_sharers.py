@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from apis.intent import NO_GROUP, Group, Intent, Query, Scope, ScopeKind
-from apis.parts import MAX_LISTED
+from apis.parts import MAX_LISTED, digest_of_item
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import SHARED
@@ -25,7 +25,7 @@ from tests.support.build import record, want
 SECRET = want("token", kind="Secret", namespace="central")
 GROUP = Group("g", targets=(SECRET.manifest,), for_each=Query("", "v1", "Pod"))
 INTENT = Intent((GROUP,), Scope(ScopeKind.NAMESPACE))
-WORLD = tenancy([tenant("solar")], [space("a", of="solar")])
+WORLD = tenancy([tenant("solar"), tenant("water")], [space("a", of="solar"), space("dam", of="water")])
 BROKEN = Invalid(Reason.RENDER_FAILED, "the template is broken")
 
 
@@ -37,19 +37,22 @@ def after(stored, working="", failing="", *, unplanned=None, target=SECRET, scop
     """The record after a plan, or None if the target is pruned."""
     intent = replace(INTENT, scope=Scope(scope))
     records = RecordIndex({stored.key: stored} if stored else {})
-    rendering = Rendering(failed_items=FailedItems(intent), sharers=Sharers(scope))
+    rendering = Rendering(failed_items=FailedItems(intent))
     for unit, item in parts(failing):
         rendering.fail_item(unit, item, GROUP, NO_GROUP, BROKEN) if item else rendering.fail(unit, BROKEN)
     if not working:
-        return None if is_known(rendering, intent, WORLD, stored) else rendering.sharers.narrowed(stored)
-    rendering.unmerged = [replace(target, unit=unit, item=item) for unit, item in parts(working)]
+        return None if is_known(rendering, intent, WORLD, stored) else rendering.sharers(intent, WORLD).narrowed(stored)
+    rendering.unmerged = [
+        replace(target, unit=unit, tenant=WORLD.owner.get(unit, unit), item=item) for unit, item in parts(working)
+    ]
     rendering.desired, _ = distinct(without_rivals(rendering.unmerged, records, rendering.failed_items)[0])
-    [desired] = with_sharers(rendering, records, is_unplanned=unplanned and unplanned.__contains__).values()
+    [desired] = with_sharers(rendering, intent, WORLD, records, is_unplanned=unplanned and unplanned.__contains__).values()
     return attributed(record(desired, generated=desired.generated), desired)
 
 
-def assert_listed(stored, text, scope=ScopeKind.NAMESPACE):
-    assert listed_sharers(stored, scope) == {Sharer.of(*part) for part in parts(text)}
+def assert_listed(stored, text):
+    expected = {(unit, item and digest_of_item(item)) for unit, item in parts(text)}
+    assert {(each.unit.key, each.item) for each in listed_sharers(stored)} == expected
 
 
 @pytest.mark.parametrize(
@@ -95,14 +98,31 @@ def test_a_record_of_an_earlier_release_gets_its_list_from_a_plan_of_all_units()
 @pytest.mark.parametrize(
     ("before", "working", "failing", "listed"),
     [
-        ("a/x b/y", "solar/y", "wind/x", "solar/y wind/x"),
-        ("a/x b/y", "", "wind/x", "wind/x"),
-        ("a/x b/y", "", "wind/x solar", ""),
-        ("a/x b/x", "solar/x", "wind/x", ""),
+        ("a/x dam/y", "solar/x", "water/y", "solar/x dam/y"),
+        ("a/x dam/y", "", "water/y", "dam/y"),
+        ("a/x dam/y", "", "water/y solar", "a/x dam/y"),
+        ("a/x dam/x", "solar/x", "wind/x", ""),
+        ("dam", "solar", "water", "solar dam"),
     ],
 )
 def test_a_failed_item_stays_listed_after_an_edit_of_the_scope(before, working, failing, listed):
-    assert_listed(after(after(None, before), working, failing, scope=ScopeKind.TENANT), listed, ScopeKind.TENANT)
+    assert_listed(after(after(None, before), working, failing, scope=ScopeKind.TENANT), listed)
+
+
+@pytest.mark.parametrize("failing", ["wind", "wind/x", "solar/y"])
+def test_another_failure_keeps_nothing_after_an_edit_of_the_scope(failing):
+    assert after(after(None, "a/x dam/y"), failing=failing, scope=ScopeKind.TENANT) is None
+
+
+def test_a_batch_of_the_new_scope_replaces_only_its_own_entries():
+    assert_listed(after(after(None, "a dam deleted"), "solar", unplanned={"water"}, scope=ScopeKind.TENANT), "solar dam")
+
+
+@pytest.mark.parametrize(("failing", "kept"), [("a", True), ("a/token", True), ("a/x", False), ("c", False), ("c/token", False)])
+def test_the_list_keeps_the_units_if_the_items_are_too_many(failing, kept):
+    stored = after(None, " ".join(["dam", *(f"a/{number}" for number in range(MAX_LISTED + 1))]))
+    assert stored.sharers == "solar/a/* water/dam/"
+    assert bool(after(stored, failing=failing)) is kept
 
 
 @pytest.mark.parametrize(("count", "listed"), [(MAX_LISTED, True), (MAX_LISTED + 1, False)])
@@ -116,10 +136,10 @@ def test_data_has_no_list():
     assert after(stored, failing="c") == after(stored, failing="a/x") == stored
 
 
-@pytest.mark.parametrize(("key", "failed"), [(SECRET.key, {Sharer("a")}), (want().key, set())])
+@pytest.mark.parametrize(("key", "failed"), [(SECRET.key, {Sharer("solar", "a")}), (want().key, set())])
 def test_an_undecided_copy_concerns_only_its_own_list(key, failed):
-    sharers = Sharers(ScopeKind.NAMESPACE)
-    sharers.fail("a", only=key)
+    sharers = Sharers(INTENT, WORLD, set(), FailedItems())
+    sharers.failed_items.add_copy("a", "", key)
     assert sharers.failed(after(None, "a b")) == failed
 
 

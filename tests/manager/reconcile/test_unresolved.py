@@ -69,7 +69,7 @@ def test_a_target_that_one_unit_still_renders_stays_shared_with_a_failed_one(kin
         rendering.failed_items.add(PROBLEM.unit, "Pod sources/failed", Group("g"))
         rendering.failed_items.targets.add(target.key)
     records = RecordIndex({target.key: record(target, unit=unit)})
-    assert [each.unit == SHARED for each in with_sharers(rendering, records).values()] == [False, kept]
+    assert [each.unit == SHARED for each in with_sharers(rendering, intent(), WORLD, records).values()] == [False, kept]
 
 
 @pytest.mark.parametrize(

@@ -6,8 +6,9 @@ import pytest
 
 from apis.intent import Group, Intent, Query, Scope, ScopeKind
 from apis.record import SHARED
-from policy.plan.failed_units import may_change_unit, may_pass_to
+from policy.plan.failed_units import is_kept_by, may_change_unit
 from policy.plan.items import may_be_kept_elsewhere
+from policy.plan.scope_edits import previous_unit
 from policy.tenancy import Tenancy
 from tests.support.build import record, want
 
@@ -27,9 +28,9 @@ def recorded(kind, place, unit, **fields):
 
 def keepers(found, scope, group=TEMPLATE):
     intent = Intent((group,), Scope(ScopeKind(scope)))
-    units = {unit for unit in UNITS[scope] - {found.unit} if may_pass_to({unit}, found, intent, WORLD)}
-    assert not may_pass_to(set(), found, intent, WORLD)
-    assert may_change_unit(found, intent, WORLD) is bool(units)
+    units = {unit for unit in UNITS[scope] - {found.unit} if is_kept_by({unit}, found, intent, WORLD)}
+    assert not is_kept_by(set(), found, intent, WORLD)
+    assert may_change_unit(found, intent, WORLD) is bool(units or previous_unit(found, intent))
     assert may_be_kept_elsewhere(found, intent, WORLD) or not units
     return units
 
@@ -46,7 +47,13 @@ def keepers(found, scope, group=TEMPLATE):
         ("Secret", "mill/a", "mill", "Tenant", set()),
         ("Secret", "dev/wind", "", "Tenant", {"solar"}),
         ("Secret", "dev/a", "solar", "Namespace", {"dev"}),
-        ("Secret", "mill/a", "mill", "None", {""}),
+        ("Secret", "mill/a", "solar", "Namespace", set()),
+        ("Secret", "dev/a", "dev", "None", {""}),
+        ("Secret", "mill/a", "mill", "None", set()),
+        ("Secret", "mill/a", "solar", "None", set()),
+        ("ClusterRole", "view-windmill", "", "Tenant", set()),
+        ("ClusterRole", "dev:wind_view", "", "Tenant", {"wind"}),
+        ("ClusterRole", "view-dev", "", "Tenant", {"solar"}),
         ("ClusterRole", "view-wind", "", "Tenant", {"wind"}),
         ("ClusterRole", "view-wind", "", "Namespace", {"mill"}),
         ("ClusterRole", "view-dev", "", "Namespace", {"dev"}),
@@ -70,7 +77,6 @@ def test_a_target_of_the_previous_scope_stays_for_its_new_unit(kind, place, unit
         ("Secret", "mill/a", "solar", "Tenant", set()),
         ("Namespace", "dev-tools", "dev", "Namespace", {"prod"}),
         ("Namespace", "tools", "dev", "Namespace", {"prod", "mill"}),
-        ("Namespace", "tools", SHARED, "Namespace", set()),
         ("PriorityClass", "a", "dev", "Namespace", set()),
     ],
 )
@@ -111,3 +117,32 @@ def test_a_central_namespace_keeps_only_the_data_of_a_removed_for_each(generated
 @pytest.mark.parametrize(("kind", "units"), [("Secret", set()), ("ConfigMap", {"solar"})])
 def test_access_that_the_spec_has_dropped_does_not_pass_to_the_new_scope(kind, units):
     assert keepers(recorded(kind, "dev/a", "dev"), "Tenant", Group("g")) == units
+
+
+def test_a_literal_name_does_not_pass_access_to_another_tenant():
+    group = Group("g", targets=({"kind": "ClusterRole", "metadata": {"name": "a"}},))
+    assert keepers(recorded("ClusterRole", "a", "dev"), "Tenant", group) == {"solar"}
+    assert keepers(recorded("ClusterRole", "a", "", item="Pod dev/a"), "Tenant", group) == {"solar"}
+    assert keepers(recorded("ClusterRole", "a", ""), "Namespace", group) == UNITS["Namespace"]
+
+
+@pytest.mark.parametrize(("name", "units"), [("view-wind", {"mill"}), ("view-dev", {"dev"})])
+def test_renamed_data_of_scope_none_stays_for_the_unit_in_its_name(name, units):
+    assert keepers(recorded("Namespace", name, ""), "Namespace", Group("g")) == units
+
+
+@pytest.mark.parametrize(("item", "units"), [("dev", {"dev"}), ("prod", set()), ("mill", set())])
+def test_access_for_an_item_passes_only_to_the_namespace_of_that_item(item, units):
+    assert keepers(recorded("Secret", "dev/a", "solar", item=f"Pod {item}/a"), "Namespace") == units
+
+
+@pytest.mark.parametrize("doubt", [{"unknown": "forbidden"}, {"unclear": frozenset({"solar"})}])
+def test_no_namespace_has_moved_while_the_tenants_are_in_doubt(doubt):
+    world = replace(WORLD, tenants={}, owner={}, **doubt)
+    assert is_kept_by({""}, recorded("Secret", "dev/a", "dev"), Intent((TEMPLATE,), Scope(ScopeKind.NONE)), world)
+
+
+def test_shared_data_stays_for_any_unit_and_passes_to_none():
+    found, intent = recorded("Namespace", "tools", SHARED), Intent((TEMPLATE,), Scope(ScopeKind.NAMESPACE))
+    assert is_kept_by({"mill"}, found, intent, WORLD)
+    assert not may_change_unit(found, intent, WORLD)

@@ -2,6 +2,7 @@
 
 import pytest
 
+from policy.tenancy import TENANT_LABEL
 from tests.scenario.test_for_each import change, derived, distribute, each, fails_with, item
 from tests.support.api import ref
 from tests.support.item_rollouts import binding, users
@@ -85,3 +86,21 @@ def test_an_item_that_has_dropped_a_shared_binding_does_not_keep_it_by_failing(s
 
     stage.delete(x)
     stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "ann", stage.home))
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize(("before", "after"), [("Namespace", "Tenant"), ("Tenant", "Namespace")])
+def test_access_ends_in_a_namespace_that_moves_after_a_failed_edit_of_the_scope(stage, before, after):
+    first, second = (stage.tenant(name, of=stage.mark, first=name) for name in ("yes", "no"))
+    space = stage.namespace("a", first)
+    place = ref(f"{RBAC}/v1", "RoleBinding", "oncall", space)
+    manager = stage.manager()
+    selector = {"matchLabels": {"of": stage.mark, "first": "yes"}}
+    stage.ready(parent := stage.global_resource("p", group(binding("ann") | place), scope=before, tenantSelector=selector))
+
+    broken = group(binding("{{ tenant.metadata.typo }}") | place)
+    stage.ready(stage.edit(parent, scope=after, resources=[broken], tenantSelector={"matchLabels": {"first": None}}), "False")
+    manager.idle()
+    assert users(stage, "oncall", space) == ["ann"]
+    label(stage, space, **{TENANT_LABEL: second})
+    stage.gone(place)

@@ -285,8 +285,9 @@ spec:
                       description: A digest of that item, with which a rollout recognises its edits.
                       type: string
                     sharers:
-                      description: 'For a role, a binding or a Secret that up to 100 namespaces, Tenants or items render:
-                        the scope, and then each of them. An item appears as a digest.'
+                      description: 'For a role, a binding or a Secret that several namespaces, Tenants or items render: up
+                        to 100 entries of the form `TENANT/NAMESPACE/ITEM`. An item appears as a digest, or as `*` if the
+                        items are too many.'
                       type: string
                     basis:
                       description: 'Present if sources decide whether the target is rendered: `shared`, or a digest of the
