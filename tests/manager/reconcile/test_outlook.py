@@ -314,6 +314,7 @@ async def test_shared_removals_are_compared_with_the_items_of_all_batches(monkey
     monkeypatch.setattr(outlook, "plan_units", with_an_item)
     monkeypatch.setattr(outlook, "with_item_changes", marking := Mock(wraps=outlook.with_item_changes))
     await queued(scene)
+    assert marking.call_args.args[1].uid == ME
     assert marking.call_args.args[3].keys() == {(DEV, "g"), (PROD, "g")}
 
 

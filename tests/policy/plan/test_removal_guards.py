@@ -75,6 +75,11 @@ def test_only_a_claim_that_can_end_without_an_event_is_polled(claim, polls):
     )
 
 
+def test_a_target_whose_claims_have_ended_is_not_polled():
+    waiting = judged(record(), claims={MAP.key: [Claim(OTHER, "", tenant=True)]})
+    assert not needs_poll(waiting, Facts(parent(), RecordIndex(), NOW))
+
+
 @pytest.mark.parametrize(("name", "allowed"), [("copyhold-system", False), ("other", True)])
 def test_the_namespace_of_the_controller_is_not_recreated(name, allowed):
     owner = replace(OWNER, title="parent", controller_namespace="copyhold-system")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from policy.tenancy import TENANT_LABEL
+from apis.meta import TENANT_LABEL
 from tests.scenario.test_for_each import change, derived, distribute, each, fails_with, item
 from tests.support.api import ref
 from tests.support.item_rollouts import binding, users
