@@ -69,6 +69,7 @@ class Record:
     item: str = ""  # the item of `forEach` that it was rendered for (`apis.parts`)
     item_digest: str = ""  # `ItemDigest`, if the item belongs to the unit
     sharers: str = ""  # the units and items that share a role, a binding or a Secret (`policy.plan.sharers`)
+    scope: str = ""  # the `spec.scope` to which `unit` refers; only for a role, a binding or a Secret
 
     @property
     def key(self) -> Key:

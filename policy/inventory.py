@@ -103,6 +103,7 @@ def _item(record: Record, limit: int) -> Manifest:
         item=record.item,
         itemDigest=record.item_digest,
         sharers=record.sharers,
+        scope=record.scope,
         basis=record.basis,
         generated=record.generated,
         original=record.original,
@@ -164,6 +165,7 @@ def _record_of(item: Manifest) -> Record:
         payload=text("payload", ""),
         item_digest=text("itemDigest", ""),
         sharers=text("sharers", ""),
+        scope=intern(text("scope", "")),
         baseline=text("baseline", ""),
         fields=text("fields", ""),
         seen=parse_seen(text("seen", "")),
@@ -345,8 +347,15 @@ _COLUMNS = (
     *("ref.name", "uid", "payload", "fields", "seen", "last_apply", "gone"),
 )
 
-_SPARSE = {"notes": "note", "people": "people", "baselines": "baseline", "itemDigests": "item_digest", "sharers": "sharers"}
-"""The texts that few records have, by their keys in a shard."""
+_SPARSE = {
+    "notes": "note",
+    "people": "people",
+    "baselines": "baseline",
+    "itemDigests": "item_digest",
+    "sharers": "sharers",
+    "scopes": "scope",
+}
+"""The texts that only some records have, by their keys in a shard."""
 
 
 def _sparse(texts: Iterable[str]) -> list[tuple[int, str]]:

@@ -134,6 +134,8 @@ class ProcessedItem(Ruled):
     several items."""
     item_digest: str | None = None
     """A digest of that item, with which a rollout recognises its edits."""
+    scope: str | None = None
+    """For a role, a binding or a Secret of a GlobalTenantResource: the `spec.scope` with which it was rendered."""
     sharers: str | None = None
     """For a role, a binding or a Secret that several namespaces, Tenants or items render: up to 100 entries of the form
     `TENANT/NAMESPACE/ITEM`. An item appears as a digest, or as `*` if the items are too many."""

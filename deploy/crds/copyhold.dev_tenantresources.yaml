@@ -1092,6 +1092,10 @@ spec:
                     itemDigest:
                       description: A digest of that item, with which a rollout recognises its edits.
                       type: string
+                    scope:
+                      description: 'For a role, a binding or a Secret of a GlobalTenantResource: the `spec.scope` with which
+                        it was rendered.'
+                      type: string
                     sharers:
                       description: 'For a role, a binding or a Secret that several namespaces, Tenants or items render: up
                         to 100 entries of the form `TENANT/NAMESPACE/ITEM`. An item appears as a digest, or as `*` if the

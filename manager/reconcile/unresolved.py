@@ -9,9 +9,10 @@ from apis.record import SHARED, Record
 from manager.reconcile.desired import Rendering
 from policy.kube.contents import has_data, is_access
 from policy.plan.batching import as_shared
-from policy.plan.failed_units import has_unit_among, is_kept_by, may_change_unit, may_pass_to
+from policy.plan.failed_units import has_unit_among, may_change_unit, may_pass_to
 from policy.plan.items import has_left_tenant
 from policy.plan.mentions import has_unknown_unit
+from policy.plan.scope_edits import previous_unit, unit_in
 from policy.plan.sharers import Sharer, Sharers, is_shared, listed_sharers
 from policy.record_index import RecordIndex
 from policy.ssa.payload import Desired
@@ -26,13 +27,13 @@ def is_known(rendering: Rendering, intent: Intent, world: Tenancy, record: Recor
         return False
     if has_left_tenant(record, intent, world):
         return True
-    if listed_sharers(record):
+    if listed_sharers(record) or previous_unit(record, intent):
         return not rendering.sharers(intent, world).failed(record)
     if rendering.failed_items.keep(record):
         return False
     if has_unknown_unit(record, intent):
         return not rendering.problems
-    if is_kept_by(rendering.unknown, record, intent, world):
+    if has_unit_among(rendering.unknown, record) or may_pass_to(rendering.unknown, record, intent, world):
         return False
     return not may_pass_to(rendering.failed_items.units_for(record), record, intent, world)
 
@@ -76,7 +77,8 @@ def _sharers_of_access(rendering: Rendering, failures: Sharers, records: RecordI
     for target in rendering.unmerged:
         key = target.key
         if is_access(key, generated=target.generated) and key in rendering.desired:
-            found.setdefault(key, set()).add(Sharer.of(target, failures.intent.scope.kind))
+            unit = unit_in(failures.intent.scope.kind, target.unit, target.tenant)
+            found.setdefault(key, set()).add(Sharer.of(unit, target.item))
     for key, sharers in found.items() if rendering.problems else ():
         if key in records:
             sharers.update(failures.failed_beside(records[key], rendering.desired[key], sharers))

@@ -63,7 +63,5 @@ def _units_of_access(record: Record, intent: Intent) -> set[Unit]:
     """The units of a role, a binding or a Secret that is shared, or from before an edit of the scope."""
     if record.unit == SHARED:
         return {sharer.unit for sharer in listed_sharers(record)}
-    if not record.group_id:  # stored by release 0.3.0 or earlier, and an upgrade alone deletes nothing
-        return set()
     previous = previous_unit(record, intent)
     return {previous} if previous and previous.key else set()

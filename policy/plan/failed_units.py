@@ -10,22 +10,13 @@ from apis.parts import item_key
 from apis.record import SHARED, Record
 from policy.kube.contents import has_data, is_access
 from policy.plan.mentions import mentions_in, unit_for
-from policy.plan.scope_edits import keeping_units, previous_unit
+from policy.plan.scope_edits import previous_unit
 from policy.tenancy import Tenancy
 
 
 def may_change_unit(record: Record, intent: Intent, world: Tenancy) -> bool:
     """Whether the failure of another unit can keep a target, or may have kept it until now."""
     return previous_unit(record, intent) is not None or _other_units(record, intent, world) != set()
-
-
-def is_kept_by(failed: Set[str], record: Record, intent: Intent, world: Tenancy) -> bool:
-    """Whether the failure of these whole units keeps a target that has no list of sharers."""
-    if not failed:
-        return False
-    if unit := previous_unit(record, intent):
-        return not failed.isdisjoint(keeping_units(unit, record, intent, world))
-    return has_unit_among(failed, record) or may_pass_to(failed, record, intent, world)
 
 
 def has_unit_among(units: Set[str], record: Record) -> bool:

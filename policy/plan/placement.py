@@ -11,7 +11,7 @@ from apis.parts import item_key
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
-from policy.kube.contents import is_stateless
+from policy.kube.contents import is_access, is_stateless
 from policy.plan.item_edits import recorded_digest
 from policy.ssa.fields import at, steps
 from policy.ssa.lineage import NO_LINEAGE, Lineage
@@ -160,6 +160,7 @@ def place(
         states_orphan=where.library and where.policy.deletion == Deletion.ORPHAN,
         lineage=where.lineage,
         item=where.item,
+        scope=_recorded_scope(ref, where),
         item_digest=where.item_digest and recorded_digest(where.item_digest, ref.key, digest, in_waves=where.in_waves),
         states_keep=_is_guarded(where) and is_stateless(ref.key),  # `release --delete` keeps the other kinds in any case
     )
@@ -231,3 +232,9 @@ def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
         why = "the owner is cluster-scoped" if where.library else f"scope {where.scope} has no default namespace"
         raise Invalid(Reason.INVALID, f"{what}: metadata.namespace is missing: set it, because {why}")
     return ref.namespace
+
+
+def _recorded_scope(ref: Ref, where: Place) -> str:
+    """`Record.scope`. Only a GlobalTenantResource has a scope that can be edited."""
+    is_fixed = where.namespaced_parent or where.trusted or where.library
+    return where.scope.value if not is_fixed and is_access(ref.key, generated=False) else ""

@@ -19,7 +19,7 @@ from policy.ssa.payload import Desired
 
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
 
-_RENDERING = ("unit", "tenant", "group_id", "item", "item_digest", "sharers", "basis", "generated")
+_RENDERING = ("unit", "tenant", "group_id", "item", "item_digest", "sharers", "scope", "basis", "generated")
 """The fields that a record takes from each rendering, even without an apply."""
 
 _RENDERED = attrgetter(*_RENDERING)
@@ -38,6 +38,7 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
         item=desired.item,
         item_digest=desired.item_digest,
         sharers=desired.sharers,
+        scope=desired.scope,
         basis=desired.basis,
         generated=desired.generated,
         policy=desired.policy.kept,
@@ -50,9 +51,11 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
 
 def attributed(record: Record, desired: Desired) -> Record:
     """The record of a target that is rendered, but not applied. Its former item would prune it."""
-    unit = desired.unit if record.item or desired.item or record.sharers or desired.sharers else record.unit
-    tenant = desired.tenant if record.unit == SHARED != unit else record.tenant
-    return replace(record, group_id=desired.group_id, unit=unit, tenant=tenant, item=desired.item, sharers=desired.sharers)
+    if not (record.item or desired.item or record.sharers or desired.sharers):
+        return replace(record, group_id=desired.group_id)
+    tenant = desired.tenant if record.unit == SHARED != desired.unit else record.tenant
+    moved = replace(record, scope=desired.scope, unit=desired.unit, tenant=tenant)
+    return replace(moved, group_id=desired.group_id, item=desired.item, sharers=desired.sharers)
 
 
 def announce(decision: Decision, owner: Owner) -> Record | None:
@@ -103,6 +106,7 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         item=desired.item,
         item_digest=desired.item_digest,
         sharers=desired.sharers,
+        scope=desired.scope,
         basis=desired.basis,
         generated=desired.generated,
         policy=desired.policy.kept,

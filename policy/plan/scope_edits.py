@@ -4,12 +4,12 @@ Access passes only to the namespace or the Tenant for which it was rendered. In 
 """
 
 import re
-from collections.abc import Set
+from collections.abc import Collection
 
 from apis.intent import Intent, ScopeKind
 from apis.parts import item_key
 from apis.record import SHARED, Record
-from policy.kube.contents import is_access
+from policy.kube.contents import has_data
 from policy.plan.mentions import Mention, mentions_in, unit_for
 from policy.tenancy import BY_NAMESPACE, Tenancy, Unit
 
@@ -18,20 +18,15 @@ _MAX_WORDS = 32  # in a name of 63 characters
 
 def previous_unit(record: Record, intent: Intent) -> Unit | None:
     """The unit of a role, a binding or a Secret, if it has only one and the scope has changed since."""
-    if intent.instance is not None or record.unit == SHARED or not is_access(record.key, generated=record.generated):
+    if not record.scope or record.unit == SHARED or has_data(record):
         return None
-    unit = _recorded_unit(record, intent)
+    unit = unit_in(record.scope, record.unit, record.tenant)
     return None if _is_present(unit, intent) else unit
 
 
-def _recorded_unit(record: Record, intent: Intent) -> Unit:
-    """A namespace can have the name of its Tenant. It then counts as the unit if it can render the target."""
-    name = record.unit
-    if not name:
-        return Unit("")
-    can_render = unit_for(intent, record.key) in ("", name) or item_key(record.item).namespace == name
-    is_namespace = name != record.tenant or (intent.scope.kind in BY_NAMESPACE and can_render)
-    return Unit(name, record.tenant, name if is_namespace else "")
+def unit_in(scope: str, name: str, tenant: str) -> Unit:
+    """The unit that has this name in a scope."""
+    return Unit(name, tenant, name) if scope in BY_NAMESPACE else Unit(name, name)
 
 
 def _is_present(unit: Unit, intent: Intent) -> bool:
@@ -40,25 +35,25 @@ def _is_present(unit: Unit, intent: Intent) -> bool:
     return intent.scope.kind is (ScopeKind.TENANT if unit.key else ScopeKind.NONE)
 
 
-def keeping_units(unit: Unit, record: Record, intent: Intent, world: Tenancy) -> Set[str]:
+def keeping_units(unit: Unit, record: Record, intent: Intent, world: Tenancy) -> Collection[str]:
     """The units whose failure keeps a target of this unit. No new unit keeps a target that the spec has dropped."""
     if _is_present(unit, intent) or mentions_in(intent)(record.key):
         return present_units(unit, record, intent, world)
     return set()
 
 
-def present_units(unit: Unit, record: Record, intent: Intent, world: Tenancy) -> Set[str]:
+def present_units(unit: Unit, record: Record, intent: Intent, world: Tenancy) -> Collection[str]:
     """The units that take the place of a recorded one for this target. They may be outside the selection."""
     scope = intent.scope.kind
     if _is_present(unit, intent):
         return {unit.key}
-    if has_moved(unit, record, world):
+    if _has_moved(unit, record, world):
         return set()
     if scope is ScopeKind.NONE:
         return {""}
     if only := unit_for(intent, record.key):
         is_inside = not unit.tenant or world.owner.get(only) == unit.tenant
-        return {only} if is_inside and item_key(record.item).namespace in ("", only) else set()
+        return {only} if is_inside and _own_item_namespace(record) in ("", only) else set()
 
     if not unit.key and not record.item and mentions_in(intent)(record.key) is Mention.EXACT:
         return (world.tenants if scope is ScopeKind.TENANT else world.namespaces).keys()
@@ -67,10 +62,10 @@ def present_units(unit: Unit, record: Record, intent: Intent, world: Tenancy) ->
         unit, namespace = named, named.namespace
     if scope is ScopeKind.TENANT:
         return {world.owner.get(namespace, unit.tenant)} - {""}
-    return {namespace} if namespace else set(world.members(unit.tenant))
+    return {namespace} if namespace else world.members(unit.tenant)
 
 
-def has_moved(unit: Unit, record: Record, world: Tenancy) -> bool:
+def _has_moved(unit: Unit, record: Record, world: Tenancy) -> bool:
     """Whether a recorded unit is deleted, or the namespace for which it rendered the target is outside its Tenant."""
     if unit.namespace and unit.namespace not in world.namespaces:
         return True
@@ -84,7 +79,12 @@ def _namespace_of(unit: Unit, record: Record) -> str:
     """The namespace for which a target was rendered, if any. The place of a shared target does not show that."""
     if unit.namespace or record.unit == SHARED:
         return unit.namespace
-    return item_key(record.item).namespace or record.key.namespace
+    return _own_item_namespace(record) or record.key.namespace
+
+
+def _own_item_namespace(record: Record) -> str:
+    """The namespace of the item, unless all units read it."""
+    return item_key(record.item).namespace if record.item_digest else ""
 
 
 def _named_unit(name: str, world: Tenancy) -> Unit | None:

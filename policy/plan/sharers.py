@@ -9,14 +9,15 @@ from collections.abc import Callable, Collection, Set
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from apis.intent import Intent, ScopeKind
+from apis.intent import Intent
 from apis.parts import MAX_LISTED, SEVERAL, digest_of_item, is_several, listed_digests
 from apis.record import SHARED, Record
 from policy.kube.contents import is_access
 from policy.plan.items import FailedItems
-from policy.plan.scope_edits import keeping_units, previous_unit
+from policy.plan.mentions import mentions_in
+from policy.plan.scope_edits import keeping_units, previous_unit, unit_in
 from policy.ssa.payload import Desired
-from policy.tenancy import BY_NAMESPACE, Tenancy, Unit
+from policy.tenancy import Tenancy, Unit
 
 
 class Sharer(NamedTuple):
@@ -27,10 +28,9 @@ class Sharer(NamedTuple):
     item: str = ""  # a digest, or SEVERAL
 
     @classmethod
-    def of(cls, target: Record | Desired, scope: ScopeKind) -> "Sharer":
-        """The sharer for the target of one unit and item."""
-        digest = target.item and digest_of_item(target.item)
-        return cls(target.tenant, target.unit, digest) if scope in BY_NAMESPACE else cls(target.unit, "", digest)
+    def of(cls, unit: Unit, item: str) -> "Sharer":
+        """The sharer for the name of an item."""
+        return cls(unit.tenant, unit.namespace, item and digest_of_item(item))
 
     @property
     def unit(self) -> Unit:
@@ -73,7 +73,7 @@ class Sharers:
     def failed(self, record: Record) -> set[Sharer]:
         """The sharers that keep a target by failing. Without a list, an item counts in any unit."""
         found = {each for each in self._recorded(record) if self._has_failed(each, record)}
-        if found or listed_sharers(record):
+        if found or listed_sharers(record) or previous_unit(record, self.intent):
             return found
         if not is_shared(record) and not record.item_digest:  # all units read its item
             return set()
@@ -108,20 +108,25 @@ class Sharers:
     def _recorded(self, record: Record) -> set[Sharer]:
         if is_shared(record):
             return listed_sharers(record)
-        only = Sharer.of(record, self.intent.scope.kind)
-        unit = previous_unit(record, self.intent) or only.unit
-        return {Sharer(unit.tenant, unit.namespace, only.item)}
+        return {Sharer.of(unit_in(record.scope or self.intent.scope.kind, record.unit, record.tenant), record.item)}
 
-    def _in_unit(self, unit: str, item: str) -> Sharer:
-        if self.intent.scope.kind in BY_NAMESPACE:
-            return Sharer(self.world.owner.get(unit, ""), unit, item)
-        return Sharer(unit, "", item)
+    def _in_unit(self, name: str, digest: str) -> Sharer:
+        unit = unit_in(self.intent.scope.kind, name, self.world.owner.get(name, ""))
+        return Sharer(unit.tenant, unit.namespace, digest)
 
-    def _units(self, sharer: Sharer, record: Record) -> Set[str]:
+    def _units(self, sharer: Sharer, record: Record) -> Collection[str]:
         return keeping_units(sharer.unit, record, self.intent, self.world)
 
     def _has_failed(self, sharer: Sharer, record: Record) -> bool:
         units = self._units(sharer, record)
-        if units & self.failed_units or units & self.failed_items.units_of(sharer.item, record.key):
+        undecided = self.failed_items.units_of(sharer.item, record.key)
+        if not self.failed_units.isdisjoint(units) or not undecided.isdisjoint(units):
             return True
-        return bool(units & self.failed_items.units_of(sharer.item)) and self.failed_items.keep(record)
+        return self._has_failed_item(sharer, record, units) and self.failed_items.keep(replace(record, unit=SHARED))
+
+    def _has_failed_item(self, sharer: Sharer, record: Record, units: Collection[str]) -> bool:
+        may_get_item = not sharer.item and not is_shared(record)  # the edit may have added `forEach`
+        failed_in = self.failed_items.units_of(SEVERAL if may_get_item else sharer.item)
+        if not sharer.unit.key and mentions_in(self.intent)(record.key):  # the items of scope None can be in any unit
+            return bool(failed_in)
+        return not failed_in.isdisjoint(units)

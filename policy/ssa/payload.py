@@ -109,6 +109,7 @@ class Desired:
     item: str = ""  # `Record.item`
     item_digest: str = ""  # `Record.item_digest`
     sharers: str = ""  # `Record.sharers`
+    scope: str = ""  # `Record.scope`
 
     @property
     def part(self) -> str:

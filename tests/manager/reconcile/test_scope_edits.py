@@ -10,7 +10,9 @@ from tests.support.reconciling import BROKEN, DEV, PROD, Reconciling, binding
 
 EDITS = [pair for pair in permutations(["Namespace", "AllNamespaces", "Tenant", "None"], 2) if pair[0] != "None"]
 OF_UNITS = [pair for pair in EDITS if set(pair) != {"Namespace", "AllNamespaces"}]
-FAILURES = pytest.mark.parametrize("spec", [{}, {"dependsOn": [{"name": "missing"}]}], ids=["rendering", "blocked"])
+FAILURES = pytest.mark.parametrize(
+    ("faults", "spec"), [([BROKEN], {}), ([], {"dependsOn": [{"name": "missing"}]})], ids=["rendering", "blocked"]
+)
 
 
 def assign(scene, owners, *tenants):
@@ -22,14 +24,14 @@ def assign(scene, owners, *tenants):
 @pytest.mark.parametrize("owner", ["wind", ""])
 @pytest.mark.parametrize("other", [PROD, "solar"], ids=["plain", "a namespace has the name of the Tenant"])
 @pytest.mark.parametrize(("before", "after"), OF_UNITS)
-async def test_access_ends_in_a_namespace_that_leaves_its_tenant(before, after, other, owner, spec):
+async def test_access_ends_in_a_namespace_that_leaves_its_tenant(before, after, other, owner, faults, spec):
     scene = Reconciling()
     target = binding("alice")
     target["metadata"]["namespace"] = DEV
     assign(scene, {DEV: "solar"})
     await scene.start(target, scope=before)
     assign(scene, {DEV: "solar", other: "solar"})
-    scene.edit(target, BROKEN, scope=after, **spec)
+    scene.edit(target, *faults, scope=after, **spec)
     await scene.reconcile()
     assert scene.access() == {"alice"}
 
@@ -40,13 +42,13 @@ async def test_access_ends_in_a_namespace_that_leaves_its_tenant(before, after, 
 
 @FAILURES
 @pytest.mark.parametrize(("before", "after"), EDITS)
-async def test_shared_access_ends_with_the_last_of_its_previous_units(before, after, spec):
+async def test_shared_access_ends_with_the_last_of_its_previous_units(before, after, faults, spec):
     scene = Reconciling()
     scene.reasons = lambda: Reconciling.reasons(scene, "")
     target = binding("alice", kind="ClusterRoleBinding")
     assign(scene, {DEV: "solar", "mill": "wind"})
     await scene.start(target, scope=before)
-    scene.edit(target, BROKEN, scope=after, **spec)
+    scene.edit(target, *faults, scope=after, **spec)
 
     for owners in ({DEV: "solar", "mill": "wind"}, {"mill": "wind"}, {}):
         assign(scene, owners | {"dam": "water"})

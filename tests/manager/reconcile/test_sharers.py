@@ -43,11 +43,12 @@ def after(stored, working="", failing="", *, unplanned=None, target=SECRET, scop
     if not working:
         return None if is_known(rendering, intent, WORLD, stored) else rendering.sharers(intent, WORLD).narrowed(stored)
     rendering.unmerged = [
-        replace(target, unit=unit, tenant=WORLD.owner.get(unit, unit), item=item) for unit, item in parts(working)
+        replace(target, scope=scope.value, unit=unit, tenant=WORLD.owner.get(unit, unit), item=item)
+        for unit, item in parts(working)
     ]
     rendering.desired, _ = distinct(without_rivals(rendering.unmerged, records, rendering.failed_items)[0])
     [desired] = with_sharers(rendering, intent, WORLD, records, is_unplanned=unplanned and unplanned.__contains__).values()
-    return attributed(record(desired, generated=desired.generated), desired)
+    return attributed(record(desired, generated=desired.generated, scope=desired.scope), desired)
 
 
 def assert_listed(stored, text):
@@ -112,6 +113,24 @@ def test_a_failed_item_stays_listed_after_an_edit_of_the_scope(before, working, 
 @pytest.mark.parametrize("failing", ["wind", "wind/x", "solar/y"])
 def test_another_failure_keeps_nothing_after_an_edit_of_the_scope(failing):
     assert after(after(None, "a/x dam/y"), failing=failing, scope=ScopeKind.TENANT) is None
+
+
+@pytest.mark.parametrize(
+    ("scope", "before", "failing", "kept"),
+    [
+        ("Namespace", "a/x", "solar/x", True),
+        ("Namespace", "a/x", "solar/y", False),
+        ("Namespace", "a/x", "water/x", False),
+        ("Namespace", "a/x a/y", "solar/y", True),
+        ("Namespace", "a", "solar/token", True),
+        ("Namespace", "a", "water/token", False),
+        ("None", "/x /y", "water/y", True),
+        ("None", "/x /y", "water/z", False),
+        ("None", "/x /y", "water", False),
+    ],
+)
+def test_an_item_that_fails_in_the_new_scope_keeps_its_own_access(scope, before, failing, kept):
+    assert bool(after(after(None, before, scope=ScopeKind(scope)), failing=failing, scope=ScopeKind.TENANT)) is kept
 
 
 def test_a_batch_of_the_new_scope_replaces_only_its_own_entries():

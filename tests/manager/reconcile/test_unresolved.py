@@ -89,6 +89,8 @@ def test_an_item_that_fails_after_an_edit_of_the_scope_keeps_the_data_that_it_ma
     rendering = Rendering(failed_items=FailedItems(by_tenant))
     rendering.fail_item("solar", "Pod solar-dev/a", group, NO_GROUP, PROBLEM.problem)
     old = record(want(name, kind=kind), item=item)
+    if kind == "Secret":
+        old = replace(old, scope="Namespace", sharers="solar/solar-dev/other")
     assert is_known(rendering, by_tenant, WORLD, old) is not kept
     assert not is_known(Rendering(unknown={"solar"}), by_tenant, WORLD, old)
 

@@ -6,9 +6,11 @@ import pytest
 
 from apis.intent import Group, Intent, Query, Scope, ScopeKind
 from apis.record import SHARED
-from policy.plan.failed_units import is_kept_by, may_change_unit
-from policy.plan.items import may_be_kept_elsewhere
+from policy.plan.departure import departures
+from policy.plan.failed_units import has_unit_among, may_change_unit, may_pass_to
+from policy.plan.items import FailedItems, may_be_kept_elsewhere
 from policy.plan.scope_edits import previous_unit
+from policy.plan.sharers import Sharers
 from policy.tenancy import Tenancy
 from tests.support.build import record, want
 
@@ -23,7 +25,14 @@ TEMPLATE = Group("g", template="{{ anything }}")
 def recorded(kind, place, unit, **fields):
     namespace, _, name = place.rpartition("/")
     target = want(name, kind=kind, namespace=namespace, api=APIS.get(kind, "v1"))
-    return record(target, unit=unit, tenant=unit and "solar", **fields)
+    [scope] = [scope for scope, units in UNITS.items() if unit in units] if kind in ("Secret", "ClusterRole") else [""]
+    return record(target, unit=unit, tenant=unit and "solar", scope=scope, **{"item_digest": "own"} | fields)
+
+
+def is_kept_by(failed, found, intent, world):
+    if previous_unit(found, intent):
+        return bool(Sharers(intent, world, failed, FailedItems()).failed(found))
+    return has_unit_among(failed, found) or may_pass_to(failed, found, intent, world)
 
 
 def keepers(found, scope, group=TEMPLATE):
@@ -58,7 +67,7 @@ def keepers(found, scope, group=TEMPLATE):
         ("ClusterRole", "view-wind", "", "Namespace", {"mill"}),
         ("ClusterRole", "view-dev", "", "Namespace", {"dev"}),
         ("ClusterRole", "a", "dev", "Tenant", {"solar"}),
-        ("ClusterRole", "a", "solar", "Namespace", set()),
+        ("ClusterRole", "a", "solar", "Namespace", {"dev", "prod"}),
         ("PriorityClass", "solar", "solar", "Namespace", {"dev", "prod"}),
     ],
 )
@@ -146,3 +155,13 @@ def test_shared_data_stays_for_any_unit_and_passes_to_none():
     found, intent = recorded("Namespace", "tools", SHARED), Intent((TEMPLATE,), Scope(ScopeKind.NAMESPACE))
     assert is_kept_by({"mill"}, found, intent, WORLD)
     assert not may_change_unit(found, intent, WORLD)
+
+
+def test_the_place_of_an_item_that_all_units_read_does_not_end_access():
+    assert keepers(recorded("Secret", "dev/a", "solar", item="Pod sources/a", item_digest=""), "Namespace") == {"dev"}
+
+
+@pytest.mark.parametrize(("scope", "left"), [("Namespace", True), ("", False)], ids=["this release", "an earlier release"])
+def test_an_upgrade_alone_removes_no_access_of_a_blocked_parent(scope, left):
+    has_left = departures(Intent((TEMPLATE,), Scope(ScopeKind.TENANT)), WORLD, frozenset())
+    assert has_left(replace(recorded("Secret", "mill/a", "mill"), scope=scope)) is left

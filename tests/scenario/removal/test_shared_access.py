@@ -89,16 +89,23 @@ def test_an_item_that_has_dropped_a_shared_binding_does_not_keep_it_by_failing(s
 
 
 @pytest.mark.e2e
-@pytest.mark.parametrize(("before", "after"), [("Namespace", "Tenant"), ("Tenant", "Namespace")])
-def test_access_ends_in_a_namespace_that_moves_after_a_failed_edit_of_the_scope(stage, before, after):
+@pytest.mark.parametrize(
+    ("before", "after", "fault", "with_items"),
+    [("Namespace", "Tenant", "1 +", False), ("Tenant", "Namespace", "tenant.metadata.typo", True)],
+)
+def test_access_ends_in_a_namespace_that_moves_after_a_failed_edit_of_the_scope(stage, before, after, fault, with_items):
     first, second = (stage.tenant(name, of=stage.mark, first=name) for name in ("yes", "no"))
     space = stage.namespace("a", first)
     place = ref(f"{RBAC}/v1", "RoleBinding", "oncall", space)
+    item(stage, "x", space)
+    fields = {"forEach": each(stage)["forEach"]} if with_items else {}
     manager = stage.manager()
     selector = {"matchLabels": {"of": stage.mark, "first": "yes"}}
-    stage.ready(parent := stage.global_resource("p", group(binding("ann") | place), scope=before, tenantSelector=selector))
+    stage.ready(
+        parent := stage.global_resource("p", group(binding("ann") | place, **fields), scope=before, tenantSelector=selector)
+    )
 
-    broken = group(binding("{{ tenant.metadata.typo }}") | place)
+    broken = group(binding("{{ " + fault + " }}") | place, **fields)
     stage.ready(stage.edit(parent, scope=after, resources=[broken], tenantSelector={"matchLabels": {"first": None}}), "False")
     manager.idle()
     assert users(stage, "oncall", space) == ["ann"]
