@@ -28,7 +28,7 @@ async def confirm_removals(
         return plan_ctx, set()
 
     intent = None if parent.deleting else parent.intent()
-    if intent is None or intent.scope.kind == ScopeKind.NONE:  # only the claims of other parents depend on the tenancy
+    if intent is None or intent.scope.kind == ScopeKind.NONE:  # it renders without the tenancy, but other parents' claims need it
         return await plan_ctx.refresh(names, all_tenants=True) if risks_data else plan_ctx, set()
 
     left = list(filter(departures(intent, planned, plan_ctx.reserved), records))

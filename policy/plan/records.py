@@ -53,7 +53,7 @@ def attributed(record: Record, desired: Desired) -> Record:
     """The record of a target that is rendered, but not applied. Its former item would prune it."""
     if not (record.item or desired.item or record.sharers or desired.sharers):
         return replace(record, group_id=desired.group_id)
-    tenant = desired.tenant if record.unit == SHARED != desired.unit else record.tenant
+    tenant = desired.tenant if record.unit in ("", SHARED) and desired.unit != SHARED else record.tenant
     moved = replace(record, scope=desired.scope, unit=desired.unit, tenant=tenant)
     return replace(moved, group_id=desired.group_id, item=desired.item, sharers=desired.sharers)
 

@@ -76,8 +76,8 @@ def _has_moved(unit: Unit, record: Record, world: Tenancy) -> bool:
 
 
 def _namespace_of(unit: Unit, record: Record) -> str:
-    """The namespace for which a target was rendered, if any. The place of a shared target does not show that."""
-    if unit.namespace or record.unit == SHARED:
+    """The namespace for which a target was rendered, if any. A target of several Tenants has none."""
+    if unit.namespace or (record.unit == SHARED and not record.tenant):
         return unit.namespace
     return _own_item_namespace(record) or record.key.namespace
 

@@ -83,9 +83,12 @@ class Sharers:
         """The failed sharers of a target that others still render. None keeps access that it has never granted."""
         if target.digest != record.payload:
             return set()
-        working = {each.item for each in rendering}
+        working: dict[str, set[str]] = {}  # the units, by item
+        for each in rendering:
+            working.setdefault(each.item, set()).add(each.unit.key)
         recorded = self._recorded(record)
-        return {each for each in self.failed(record) if each in recorded or each.item not in working}
+        failed = (each for each in self.failed(record) if each in recorded or each.item not in working)
+        return {each for each in failed if working.get(each.item, set()).isdisjoint(self._units(each, record))}
 
     def rendered(self, record: Record | None, sharers: Set[Sharer], is_unplanned: Callable[[str], bool] | None) -> str:
         """The list of a rendered target. A plan of some units leaves the entries of the others, and cannot begin a list."""

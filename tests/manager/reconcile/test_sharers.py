@@ -16,9 +16,10 @@ from policy.plan.departure import departures
 from policy.plan.items import FailedItems, without_rivals
 from policy.plan.order import distinct
 from policy.plan.records import attributed
+from policy.plan.scope_edits import present_units
 from policy.plan.sharers import Sharer, Sharers, listed_sharers
 from policy.record_index import RecordIndex
-from policy.tenancy import tenancy
+from policy.tenancy import Unit, tenancy
 from tests.policy.test_tenancy import space, tenant
 from tests.support.build import record, want
 
@@ -92,7 +93,8 @@ def test_a_plan_of_some_units_leaves_the_entries_of_the_others():
 
 def test_a_record_of_an_earlier_release_gets_its_list_from_a_plan_of_all_units():
     old = record(SECRET, unit=SHARED)
-    assert after(old, failing="c") == after(old, "a", unplanned={"b"}) == old
+    assert after(old, failing="c") == old
+    assert after(old, "a", unplanned={"b"}) == replace(old, scope="Namespace")
     assert_listed(after(old, "a b", "c"), "a b")
 
 
@@ -104,6 +106,8 @@ def test_a_record_of_an_earlier_release_gets_its_list_from_a_plan_of_all_units()
         ("a/x dam/y", "", "water/y solar", "a/x dam/y"),
         ("a/x dam/x", "solar/x", "wind/x", ""),
         ("dam", "solar", "water", "solar dam"),
+        ("a", "solar", "solar", ""),
+        ("a/x a/y", "solar/x", "solar", "solar/x a/y"),
     ],
 )
 def test_a_failed_item_stays_listed_after_an_edit_of_the_scope(before, working, failing, listed):
@@ -180,3 +184,15 @@ def test_both_forms_of_the_inventory_store_the_list():
 def test_a_shared_target_that_cannot_be_applied_gets_the_tenant_of_its_last_unit(before, recorded):
     stored = attributed(after(None, before), replace(SECRET, unit="wind", tenant="wind"))
     assert (stored.unit, stored.tenant, stored.sharers) == ("wind", recorded, "")
+
+
+def test_a_target_of_scope_none_that_cannot_be_applied_gets_its_new_scope_and_tenant():
+    desired = replace(SECRET, scope="Tenant", unit="wind", tenant="wind")
+    stored = attributed(after(None, "/x", scope=ScopeKind.NONE), desired)
+    assert (stored.scope, stored.unit, stored.tenant) == ("Tenant", "wind", "wind")
+
+
+@pytest.mark.parametrize(("owner", "units"), [("solar", set()), ("", {""})], ids=["one Tenant", "several"])
+def test_only_a_target_of_several_tenants_can_stay_outside_them(owner, units):
+    stored = record(SECRET, unit=SHARED, tenant=owner)
+    assert present_units(Unit("solar", "solar"), stored, replace(INTENT, scope=Scope(ScopeKind.NONE)), WORLD) == units
