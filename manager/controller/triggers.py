@@ -189,8 +189,10 @@ class Triggers:
             return None
 
         # A running reconcile may have selected the previous units, which its state does not show yet.
+        # Nor does the state of a parent that has been blocked since its edit, or since the controller's start.
         running = uid in self.queue.running
-        worlds = (change.now, change.before) if running else (change.now,)
+        unplanned = state is not None and not state.is_covered
+        worlds = (change.now, change.before) if running or unplanned else (change.now,)
         tenants = change.tenants_seen_by(scope, last, worlds)
         units_known = state is not None and (last.covered or running)
         if tenants and (scope.home or not units_known):
@@ -203,7 +205,7 @@ class Triggers:
         for world in worlds:
             units.update(name for name in namespaces if covers(intent, world, name, reserved=self.reserved))
 
-        if scope.kind == ScopeKind.TENANT and any(group.for_each for group in intent.groups):
+        if scope.kind == ScopeKind.TENANT and _depends_on_members(intent, state):
             units |= change.with_other_members()
 
         if tenants and scope.kind in WITH_TENANTS:
@@ -403,6 +405,13 @@ def _units_in(state: ParentState | None, namespaces: set[str]) -> set[str]:
         return set()
     planned = namespaces & (state.last_plan.units or frozenset())
     return state.records.units_in(namespaces) | planned
+
+
+def _depends_on_members(intent: Intent, state: ParentState | None) -> bool:
+    """Whether a parent of scope Tenant reads items in the Tenants' namespaces, or may keep targets of a previous scope."""
+    if any(group.for_each for group in intent.groups):
+        return True
+    return state is not None and (not state.is_covered or bool(state.leaving))
 
 
 def _sees_tenant(scope: Scope, world: Tenancy, name: str) -> bool:

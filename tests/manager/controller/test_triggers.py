@@ -252,7 +252,11 @@ async def test_leaving_namespace_queues_only_its_unit() -> None:
     there = scene(*EVERY)
     for one in EVERY:
         there.parent_state(
-            one, record(want(namespace="solar-prod", unit="solar-prod")), units=frozenset({"solar-dev", "solar-prod"})
+            one,
+            record(want(namespace="solar-prod", unit="solar-prod")),
+            units=frozenset({"solar-dev", "solar-prod"}),
+            covered=1,
+            wanted=frozenset({want(namespace="solar-prod").key}),
         )
     there.places(spaces={"solar-prod": space("solar-prod")})
     woken = await there.woken()

@@ -111,3 +111,22 @@ def test_access_ends_in_a_namespace_that_moves_after_a_failed_edit_of_the_scope(
     assert users(stage, "oncall", space) == ["ann"]
     label(stage, space, **{TENANT_LABEL: second})
     stage.gone(place)
+
+
+@pytest.mark.parametrize(("scope", "template"), [("Namespace", "{% if"), ("Tenant", "{% if"), ("Tenant", "{{ tenant.typo }}")])
+def test_a_parent_that_fails_since_the_start_notices_that_a_sharer_leaves(stage, scope, template):
+    tenant = stage.tenant(of=stage.mark)
+    spaces = [stage.namespace(name, tenant) for name in "ab"]
+    one = group(binding("ann") | team_binding(stage, "ann"))
+    manager = stage.manager()
+    stage.ready(parent := stage.global_resource("p", one, tenantSelector={"matchLabels": {"of": stage.mark}}))
+    manager.stop()
+    edited = stage.edit(parent, scope=scope, resources=[one | {"template": template}])
+    manager.start()
+    stage.ready(edited, "False")
+    manager.idle()
+    assert stage.read(team_binding(stage, "ann"))["subjects"]
+
+    for space in spaces:
+        label(stage, space, **{TENANT_LABEL: None})
+    stage.gone(team_binding(stage, "ann"))
