@@ -7,7 +7,7 @@ from apis.intent import Intent, ScopeKind
 from apis.record import SHARED, Record
 from policy.plan.items import has_left_tenant
 from policy.plan.mentions import may_name_namespace
-from policy.plan.scope_edits import present_units, previous_unit
+from policy.plan.scope_edits import own_item_namespace, present_units, previous_unit
 from policy.plan.sharers import listed_sharers
 from policy.tenancy import WITH_TENANTS, Tenancy, Unit, covers, matches, selects_tenant
 
@@ -64,4 +64,4 @@ def _units_of_access(record: Record, intent: Intent) -> set[Unit]:
     if record.unit == SHARED:
         return {sharer.unit for sharer in listed_sharers(record)}
     previous = previous_unit(record, intent)
-    return {previous} if previous and previous.key else set()
+    return {previous} if previous and (previous.key or own_item_namespace(record)) else set()

@@ -53,12 +53,13 @@ def present_units(unit: Unit, record: Record, intent: Intent, world: Tenancy) ->
         return {""}
     if only := unit_for(intent, record.key):
         is_inside = not unit.tenant or world.owner.get(only) == unit.tenant
-        return {only} if is_inside and _own_item_namespace(record) in ("", only) else set()
+        return {only} if is_inside and own_item_namespace(record) in ("", only) else set()
 
     if not unit.key and not record.item and mentions_in(intent)(record.key) is Mention.EXACT:
         return (world.tenants if scope is ScopeKind.TENANT else world.namespaces).keys()
     namespace = _namespace_of(unit, record)
-    if not unit.key and namespace not in world.owner and (named := _named_unit(record.key.name, world)):
+    has_owner = unit.key or own_item_namespace(record) or namespace in world.owner
+    if not has_owner and (named := _named_unit(record.key.name, world)):
         unit, namespace = named, named.namespace
     if scope is ScopeKind.TENANT:
         return {world.owner.get(namespace, unit.tenant)} - {""}
@@ -79,10 +80,10 @@ def _namespace_of(unit: Unit, record: Record) -> str:
     """The namespace for which a target was rendered, if any. A target of several Tenants has none."""
     if unit.namespace or (record.unit == SHARED and not record.tenant):
         return unit.namespace
-    return _own_item_namespace(record) or record.key.namespace
+    return own_item_namespace(record) or record.key.namespace
 
 
-def _own_item_namespace(record: Record) -> str:
+def own_item_namespace(record: Record) -> str:
     """The namespace of the item, unless all units read it."""
     return item_key(record.item).namespace if record.item_digest else ""
 

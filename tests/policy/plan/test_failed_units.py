@@ -11,7 +11,8 @@ from policy.plan.failed_units import has_unit_among, may_change_unit, may_pass_t
 from policy.plan.items import FailedItems, may_be_kept_elsewhere
 from policy.plan.scope_edits import previous_unit
 from policy.plan.sharers import Sharers
-from policy.tenancy import Tenancy
+from policy.tenancy import Tenancy, tenancy
+from tests.policy.test_tenancy import space, tenant
 from tests.support.build import record, want
 
 OWNERS = {"dev": "solar", "prod": "solar", "mill": "wind"}
@@ -165,3 +166,11 @@ def test_the_place_of_an_item_that_all_units_read_does_not_end_access():
 def test_an_upgrade_alone_removes_no_access_of_a_blocked_parent(scope, left):
     has_left = departures(Intent((TEMPLATE,), Scope(ScopeKind.TENANT)), WORLD, frozenset())
     assert has_left(replace(recorded("Secret", "mill/a", "mill"), scope=scope)) is left
+
+
+@pytest.mark.parametrize("scope", ["Tenant", "Namespace"])
+@pytest.mark.parametrize(("item", "left"), [("Pod outside/a", True), ("Pod dev/a", False), ("", False)])
+def test_access_of_scope_none_leaves_with_the_namespace_of_its_item(scope, item, left):
+    world = tenancy([tenant("solar")], [space("dev", of="solar"), space("outside")])
+    has_left = departures(Intent((TEMPLATE,), Scope(ScopeKind(scope))), world, frozenset())
+    assert has_left(recorded("ClusterRole", "view-solar" if item else "view", "", item=item)) is left
