@@ -64,6 +64,7 @@ class Kind:
     field_manager: str = GROUP  # the prefix of its parents' field managers
     lower: Callable[[Any, Manifest], Intent] | None = None  # converts the model and the object; None: not a parent
     template: Callable[[Manifest], Ref | None] | None = None  # reads the Template reference of an object
+    of_platform: Callable[[Manifest], bool] | None = None  # whether a namespaced parent has its targets from the platform
     gated: bool = False  # grants temporary access: the intent depends on the status
     columns: tuple[Column, ...] = (AGE,)
     status: bool = True
@@ -128,6 +129,14 @@ class Parent:
     def traits(self) -> Traits:
         """How its kind behaves."""
         return self.kind.traits
+
+    @property
+    def is_local(self) -> bool:
+        """Whether a tenant can write it, so that the platform's parents take precedence over it."""
+        kind = self.kind
+        if not kind.namespaced or not kind.traits.in_controller:
+            return False
+        return kind.of_platform is None or not kind.of_platform(self.object)
 
     @property
     def ref(self) -> Ref:

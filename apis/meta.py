@@ -29,6 +29,7 @@ LISTS_PREFIX = f"merged-lists.{GROUP}/"
 ORPHAN_PREFIX = f"orphan.{GROUP}/"
 ADDED_PREFIX = f"added-fields.{GROUP}/"
 LINEAGE_PREFIX = f"lineage.{GROUP}/"
+LOCAL_PREFIX = f"local.{GROUP}/"
 
 FAIL_SAFE_PREFIX = "copyhold-fail-safe-"  # with the UID of a permit, the name of its Job
 
@@ -42,6 +43,7 @@ KEEP_GENERATED = f"{GROUP}/keep-generated"
 ROTATE_GENERATED = f"{GROUP}/rotate-generated"
 SUCCEEDS = f"{GROUP}/succeeds"
 PARENT_EXTRA = f"{GROUP}/parent"
+RESTRICTED = "restricted"  # a second value of that extra: the platform's protection applies to the request
 
 
 class Key(NamedTuple):

@@ -9,6 +9,7 @@ class Reason(StrEnum):
     # Decisions about a target (see the table in `policy.plan.decide`).
     MISSING = "Missing"  # desired, but does not exist
     FOREIGN = "Foreign"  # exists, but is not managed by this parent
+    PROTECTED = "Protected"  # the platform protects the object, and a tenant can write this parent
     DRIFTED = "Drifted"  # another client changed or removed a field that the parent owns
     CHANGED = "Changed"  # the desired state differs from what was last applied
     UNCHANGED = "Unchanged"

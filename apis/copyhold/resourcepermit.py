@@ -12,7 +12,7 @@ from apis.copyhold.permittemplate import Length
 from apis.intent import Creation, Deletion, Gate, Group, Identity, Intent, Policy, Scope, ScopeKind
 from apis.invalid import explain
 from apis.kind import AGE, MESSAGE, Column, Kind, condition_column
-from apis.meta import GROUP, Manifest
+from apis.meta import GROUP, Manifest, text_at
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.rule import Ruled
@@ -121,6 +121,10 @@ def _group(group: RenderedGroup) -> Group:
     return Group(name=group.name, policy=policy, rendered=group.targets)
 
 
+def _has_global_template(manifest: Manifest) -> bool:
+    return text_at(manifest, "spec", "template", "kind") == TemplateKind.GLOBAL
+
+
 KIND = Kind(
     group=GROUP,
     version=VERSION,
@@ -132,6 +136,7 @@ KIND = Kind(
     kin="resourcepermit",
     model=ResourcePermit,
     lower=lower,
+    of_platform=_has_global_template,
     gated=True,
     prune_budget=False,
     selectable=(".status.phase", ".spec.requester.name", ".spec.template.name"),

@@ -31,13 +31,22 @@ def conditions(policy: AdmissionPolicy) -> list[Manifest]:
     """The `matchConditions` of the webhook that replaces a policy."""
     named = dict(policy.conditions)
     if policy.params is None:
-        named[REFUSED] = " || ".join(f"!({_inline(each.expression, policy.variables)})" for each in policy.validations)
+        named[REFUSED] = _refused(policy)
     if any(_NAMESPACE.search(text) for text in _texts(policy)):
         # The namespace controller deletes only objects in terminating namespaces, which match conditions cannot recognise.
         named["not-the-namespace-controller"] = (
             f"request.operation != 'DELETE' || request.userInfo.username != '{NAMESPACE_CONTROLLER}'"
         )
     return [{"name": name, "expression": expression} for name, expression in named.items()]
+
+
+def _refused(policy: AdmissionPolicy) -> str:
+    """A macro over a list of one value binds that value to a name. Inlining everything would repeat long expressions."""
+    variables = {**policy.variables, **{name: f"{name}_" for name in policy.eager}}
+    refused = " || ".join(f"!({_inline(each.expression, variables)})" for each in policy.validations)
+    for name in reversed(policy.eager):
+        refused = f"[{_inline(policy.variables[name], variables)}].exists({name}_, {refused})"
+    return refused
 
 
 def _texts(policy: AdmissionPolicy) -> list[str]:

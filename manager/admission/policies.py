@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from apis.meta import GROUP, PARENT_EXTRA, Manifest
+from apis.meta import GROUP, PARENT_EXTRA, RESTRICTED, Manifest
 
 API_VERSION = "admissionregistration.k8s.io/v1"
 POLICY = "ValidatingAdmissionPolicy"
@@ -26,11 +26,17 @@ The API server writes its bootstrap roles at startup, and does not become ready 
 IS_MANAGER = f"(has(request.userInfo.extra) && '{PARENT_EXTRA}' in request.userInfo.extra)"
 """CEL: the request has the impersonation extra that only the controller may send."""
 
+IS_RESTRICTED = f"({IS_MANAGER} && '{RESTRICTED}' in request.userInfo.extra['{PARENT_EXTRA}'])"
+"""CEL: the controller sends the request for a local parent, which must not change what the platform protects."""
+
+NOT_A_PERMIT = f"request.kind.kind != 'ResourcePermit' || request.kind.group != '{GROUP}'"
+"""CEL: the object is no ResourcePermit. No parent may lock a permit, because its users could then not end it."""
+
 MAY_WRITE_RECORDS = f"authorizer.group('{GROUP}').resource('records').check('update').allowed()"
 """CEL: the user may write inventories, cluster-wide, and can therefore assign any object to any parent."""
 
 MAY_DELETE_RECORDS = f"authorizer.group('{GROUP}').resource('records').check('delete').allowed()"
-"""CEL: the user may delete any permit."""
+"""CEL: the user may delete any permit, and is not bound by the protection of a local parent."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,6 +83,8 @@ class AdmissionPolicy:
     - `conditions` are the match conditions. The API server evaluates every match condition, even after a false one, so the
        manifest joins them with `&&`. Put a cheap condition that exempts many requests first.
     - `variables` are evaluated at most once, when they are first used.
+    - `eager` names cheap variables that never fail, in their order. A webhook's match condition computes them once, and inlines
+       the others.
     - `label` limits the policy to objects that have that label before or after the request.
     - `params` is an apiVersion and a kind. The policy is evaluated for each object of that kind. For a namespaced kind, these
        are the objects in the request's namespace.
@@ -89,6 +97,7 @@ class AdmissionPolicy:
     validations: tuple[Validation, ...]
     conditions: Mapping[str, str] = field(default_factory=dict)
     variables: Mapping[str, str] = field(default_factory=dict)
+    eager: tuple[str, ...] = ()
     label: str = ""
     params: tuple[str, str] | None = None
     native: bool = False

@@ -5,20 +5,23 @@ kind and name. Metadata that another controller copies (from a Service to its En
 
 | Request | Allowed |
 | --- | --- |
-| any, by a system component or with the controller's extra | yes, unless it protects an object that has forged metadata |
-| any, in a terminating namespace | yes |
+| any, in a terminating namespace or for a ResourcePermit | yes |
+| any for a local parent that deletes or joins what the platform has locked, or changes the platform's fields | no |
+| any other by a system component or with the controller's extra | yes, unless it protects an object that has forged metadata |
 | a restore of a target, or of its managedFields, by a user who may update `records.copyhold.dev` | yes |
 | a restore by that user over an existing target, with a new `velero.io/restore-name` | yes; for a permit, only that label |
 | deletion of a restored target of permits, by a user who may delete `records.copyhold.dev` | yes |
 | any other that makes an unprotected object protected | no |
-| update or deletion by a ServiceAccount that the stored object's annotations list | yes |
+| any by a user whom no parent binds | yes, unless the object stays protected with other metadata of Copyhold |
 | update of only finalizers, owner references or status | yes, unless that would delay the `failSafe` of a permit |
 | deletion of a terminating object (the kubelet's final deletion of a Pod) | yes |
 | update of a subresource that keeps Copyhold's labels and annotations | yes |
-| update that keeps the applied fields, if every parent has `protection: Fields` or has adopted this Namespace | yes |
+| update that keeps the applied fields, if each binding parent has `protection: Fields` or has adopted this Namespace | yes |
 | update of only a placeholder that no parent has applied, such as `caBundle` | yes |
 | deletion of a Namespace that every parent has adopted | yes |
 | any other request for a protected object | no |
+
+A parent *binds* everyone but its own ServiceAccount. A local parent does not bind a user who may delete `records.copyhold.dev`.
 
 The API server updates managedFields before admission, and removes each changed field from the entries of the other field
 managers. An update therefore keeps a parent's fields exactly if it keeps that parent's entry.
@@ -36,6 +39,7 @@ from apis.meta import (
     FAIL_SAFE_PREFIX,
     GROUP,
     LISTS_PREFIX,
+    LOCAL_PREFIX,
     MANAGED,
     ORIGIN_PREFIX,
     PARENT_EXTRA,
@@ -46,8 +50,10 @@ from apis.meta import (
 from manager.admission.placeholders import BLANK_KEYS, only_placeholders
 from manager.admission.policies import (
     IS_MANAGER,
+    IS_RESTRICTED,
     MAY_DELETE_RECORDS,
     MAY_WRITE_RECORDS,
+    NOT_A_PERMIT,
     NOT_SYSTEM,
     AdmissionPolicy,
     ResourceRule,
@@ -56,7 +62,7 @@ from manager.admission.policies import (
 from manager.admission.restores import BODY_KEPT, CONTENT_KEPT, NAMES_NEW_RESTORE, SENT_BY_VELERO, restore_name, same
 from policy.kube.contents import STORAGE_KINDS
 from policy.kube.velero import restore_advice
-from policy.ssa.origin import PERMIT_TITLE
+from policy.ssa.origin import LOCAL_TITLE, PERMIT_TITLE
 
 NAME = "copyhold-protection"
 MANAGERS = f"{GROUP}/"
@@ -67,6 +73,7 @@ RESTORE_REMEDY = f"; restoring a backup needs the verb update on records.{GROUP}
 
 def protection() -> AdmissionPolicy:
     """The policy for all kinds. It does not depend on flags, so every replica writes the same text."""
+    adopts = f"(request.operation == 'UPDATE' && !{labelled('oldObject')})"
     return AdmissionPolicy(
         name=NAME,
         label=PROTECTED,
@@ -76,12 +83,14 @@ def protection() -> AdmissionPolicy:
             ResourceRule(("*",), ("*/*",), ("UPDATE",)),
         ),
         conditions={
-            # This exempts the controller's applies before any variable is computed. Only an adoption, which is rare, is checked.
-            "not-the-manager": f"!{IS_MANAGER} || (request.operation == 'UPDATE' && !{labelled('oldObject')})",
+            # This exempts the controller's applies before any variable is computed. Adoptions and shared objects are rare.
+            "not-the-manager": f"!{IS_MANAGER} || {adopts} || {_MEETS_ANOTHER}",
             "not-a-system-component": NOT_SYSTEM,
+            "not-a-permit": NOT_A_PERMIT,
         },
         variables=_VARIABLES,
-        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING),
+        eager=("self", "marks", "oldMarks", "held", "wasHeld", "parents", "binding", "platform", "sameMarks", "changed"),
+        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING, _YIELDING),
     )
 
 
@@ -133,6 +142,33 @@ _ADOPTED_NAMESPACE = (
     "(request.kind.group == '' && request.kind.kind == 'Namespace'"
     f" && oldObject.metadata.labels[?('{PARENT_PREFIX}' + uid)] == optional.of('adopted'))"
 )
+_MEETS_ANOTHER = (
+    f"({IS_RESTRICTED} && oldObject != null && oldObject.metadata.?annotations.orValue({{}}).exists(k, "
+    f"k.startsWith('{TARGET_PREFIX}') && k != '{TARGET_PREFIX}' + request.userInfo.extra['{PARENT_EXTRA}'][0]))"
+)
+"""CEL: the controller writes for a local parent, and another parent protects the object."""
+
+_OLD_ORIGIN = f"variables.oldMarks[?('{ORIGIN_PREFIX}' + uid)].orValue('')"
+_IS_LOCAL = (
+    f"({_OLD_ORIGIN}.contains(' {LOCAL_TITLE}')"
+    f" || (('{LOCAL_PREFIX}' + uid) in variables.oldMarks && {_OLD_ORIGIN}.contains(' {PERMIT_TITLE}')))"
+)
+_OWN_ACCOUNT = (
+    "(request.userInfo.username.startsWith('system:serviceaccount:')"
+    f" && variables.oldMarks[?('{ACCOUNT_PREFIX}' + uid)] == optional.of(request.userInfo.username))"
+)
+
+
+def _fields_only(parents: str) -> str:
+    """CEL: these parents protect only their own fields."""
+    return f"{parents}.all(uid, {_ADOPTED_NAMESPACE} || {_OLD_ORIGIN}.matches(' {Protection.FIELDS} [^ ]+$'))"
+
+
+def _unchanged(parents: str) -> str:
+    """CEL: the request keeps the fields of these parents."""
+    return f"{parents}.all(uid, !(uid in variables.changed))"
+
+
 _CREATED = f"variables.parents.all(uid, oldObject.metadata.labels[?('{PARENT_PREFIX}' + uid)] == optional.of('created'))"
 _NOT_VELERO_KEY = "(!k.startsWith('velero.io/'))"
 
@@ -189,29 +225,36 @@ _VARIABLES = {
     # Match conditions cannot read namespaceObject, so the validations must allow requests in a terminating namespace.
     "ending": "namespaceObject != null && has(namespaceObject.metadata.deletionTimestamp)",
     "parent": f"{IS_MANAGER} ? request.userInfo.extra['{PARENT_EXTRA}'][0] : ''",
-    # A ServiceAccount's annotation counts only with the target annotation of the same parent, which cannot be forged.
-    "named": (
-        "request.userInfo.username.startsWith('system:serviceaccount:') && variables.oldMarks.exists(k, "
-        f"{_names_itself('variables.oldMarks')} && variables.oldMarks[?('{ACCOUNT_PREFIX}' + "
-        f"k.substring({len(TARGET_PREFIX)}))] == optional.of(request.userInfo.username))"
-    ),
     "entriesKept": f"{_parent_entries('object')} == {_parent_entries('oldObject')}",
     "untouched": f"variables.entriesKept && {CONTENT_KEPT}",
     "marksKept": f"{_same_marks('labels', _ANY_KEY)} && {_same_marks('annotations', _ANY_KEY)} && variables.entriesKept",
     "parents": f"variables.oldMarks.filter(k, {_names_itself('variables.oldMarks')}).map(k, k.substring({len(TARGET_PREFIX)}))",
-    "deletable": f"has(oldObject.metadata.deletionTimestamp) || variables.parents.all(uid, {_ADOPTED_NAMESPACE})",
-    "fieldsOnly": (
-        f"variables.parents.all(uid, {_ADOPTED_NAMESPACE}"
-        f" || variables.oldMarks[?('{ORIGIN_PREFIX}' + uid)].orValue('').matches(' {Protection.FIELDS} [^ ]+$'))"
+    # A ServiceAccount's annotation counts only with the target annotation of the same parent, which cannot be forged.
+    "binding": f"variables.parents.filter(uid, !{_OWN_ACCOUNT})",
+    "platform": f"variables.parents.filter(uid, !{_IS_LOCAL} && uid != variables.parent)",
+    # A parent without an origin may be the local parent itself, before a restore from release 0.1.0.
+    "guards": f"variables.platform.filter(uid, {_OLD_ORIGIN} != '')",
+    "sameMarks": (
+        f"variables.held && variables.wasHeld && {_same_marks('labels', _MARK_KEY)} && {_same_marks('annotations', _MARK_KEY)}"
     ),
+    # An exempt user could otherwise invent a parent that binds everyone, or disguise a local one.
+    "forgesNothing": "!variables.held || variables.sameMarks",
+    "exempt": f"{IS_MANAGER} || (variables.binding.size() == 0 && variables.forgesNothing)",
+    "deletable": f"has(oldObject.metadata.deletionTimestamp) || variables.parents.all(uid, {_ADOPTED_NAMESPACE})",
+    "fieldsOnly": _fields_only("variables.binding"),
     "blankKeys": BLANK_KEYS,
     "fills": (f"({only_placeholders(_parent_entries('oldObject'), _CREATED)}) && {same('labels')} && {same('annotations')}"),
     # An apply under the name of a parent's field manager changes values, but not the entry.
-    "fieldsKept": (
-        f"{_same_marks('labels', _MARK_KEY)} && {_same_marks('annotations', _MARK_KEY)}"
-        f" && !request.?options.?fieldManager.orValue('').startsWith('{MANAGERS}')"
-        f" && variables.parents.all(uid, {_parent_entries('oldObject')}.exists(e, {_UID} == uid))"
-        f" && {_parent_entries('oldObject')}.all(e, !({_UID} in variables.parents) || {_ENTRY_KEPT})"
+    "plainEdit": f"variables.sameMarks && !request.?options.?fieldManager.orValue('').startsWith('{MANAGERS}')",
+    "changed": (
+        f"variables.parents.filter(uid, object == null || !{_parent_entries('oldObject')}.exists(e, {_UID} == uid)"
+        f" || !{_parent_entries('oldObject')}.all(e, {_UID} != uid || {_ENTRY_KEPT}))"
+    ),
+    "fieldsKept": f"variables.plainEdit && {_unchanged('variables.binding')}",
+    "overrules": (
+        "(variables.platform.size() == 0 ? variables.forgesNothing"
+        f" : {_unchanged('variables.platform')} && {_fields_only('variables.platform')} && variables.plainEdit)"
+        f" && {MAY_DELETE_RECORDS}"
     ),
     "ends": f"variables.marks.filter(k, k.startsWith('{ACTIVE_UNTIL_PREFIX}')).map(k, k.substring({len(ACTIVE_UNTIL_PREFIX)}))",
     # Velero merges a ServiceAccount into the existing one.
@@ -321,19 +364,32 @@ _ADOPTING = Validation(
 )
 _WRITING = Validation(
     expression=(
-        f"variables.ending || !variables.wasHeld || variables.named || ({_KEEPS_FAIL_SAFE}) && (variables.subresource != ''"
+        f"variables.ending || !variables.wasHeld || variables.exempt || ({_KEEPS_FAIL_SAFE}) && (variables.subresource != ''"
         f" || (object == null ? variables.deletable || (variables.restoredAccess && {MAY_DELETE_RECORDS})"
         " : variables.untouched || ((variables.fieldsOnly || variables.fills) && variables.fieldsKept)"
-        " || variables.restoresEntries || variables.overwrites))"
+        " || variables.restoresEntries || variables.overwrites)) || variables.overrules"
     ),
     message="the object is protected: make the change in its parent, which `copyhold explain` shows",
     explain="variables.what + ' is protected by ' + variables.holder + ': ' + variables.remedy",
 )
 _MARKING = Validation(
-    expression="variables.ending || !variables.wasHeld || variables.named || variables.subresource == '' || variables.marksKept",
+    expression="variables.ending || !variables.wasHeld || variables.exempt || variables.subresource == '' || variables.marksKept",
     message="Copyhold's labels, annotations and managedFields entries cannot be changed through a subresource",
     explain=(
         "variables.what + ' is protected by ' + variables.holder + ', whose metadata cannot be changed through the subresource '"
         " + variables.subresource + ': ' + variables.remedy"
+    ),
+)
+_OWN_LABEL = f"('{PARENT_PREFIX}' + variables.parent)"
+_YIELDING = Validation(
+    expression=(
+        f"variables.ending || !{IS_RESTRICTED} || !variables.wasHeld || variables.guards.size() == 0"
+        f" || ({_unchanged('variables.guards')} && ({_fields_only('variables.guards')}"
+        f" || {_OWN_LABEL} in oldObject.metadata.labels || !({_OWN_LABEL} in object.metadata.labels)))"
+    ),
+    message="the platform protects the object, so a tenant's parent cannot change it",
+    explain=(
+        "variables.what + ' is protected by ' + variables.holder"
+        " + ', and a parent of a tenant cannot change what the platform protects: remove these fields from the target'"
     ),
 )

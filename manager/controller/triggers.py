@@ -23,7 +23,14 @@ from policy.ssa.ownership import Live
 from policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy, TenantSource, covers, in_scope, is_reserved, labels_of
 
 ANY_CHANGE_MATTERS = frozenset(
-    {Reason.FIELD_TAKEN, Reason.TERMINATING, Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED, Reason.HANDOVER_PENDING}
+    {
+        Reason.FIELD_TAKEN,
+        Reason.PROTECTED,
+        Reason.TERMINATING,
+        Reason.CONDITION_NOT_MET,
+        Reason.CONDITION_FAILED,
+        Reason.HANDOVER_PENDING,
+    }
 )
 """For a target with one of these reasons, any change matters, and not only a change of the owned fields."""
 
@@ -241,16 +248,18 @@ class Triggers:
             if key not in state.in_flight:
                 moved = before is not None and after is not None and before.version != after.version
                 self.compare(state, key, after, changed=moved)
-                self._compare_writers(state, key, before, after)
+                self._compare_others(state, key, before, after)
             elif after is None and before is not None:
                 state.in_flight.note_deleted(before.uid)  # the pending response is older than this deletion
 
-    def _compare_writers(self, state: ParentState, key: Key, before: Live | None, after: Live | None) -> None:
-        """Queue the unit of a target whose `Record.note` may have changed."""
-        if before is None or after is None or before.writers == after.writers:
-            return
+    def _compare_others(self, state: ParentState, key: Key, before: Live | None, after: Live | None) -> None:
+        """Queue the unit of a target whose `Record.note` may have changed, or that another parent may have locked."""
         record = state.records.get(key)
-        if record is not None and (record.note or after.taken_from):
+        if before is None or after is None or record is None:
+            return
+        has_other_writers = before.writers != after.writers and (record.note or after.taken_from)
+        has_other_parents = (record.note or state.parent.is_local) and _protections(before) != _protections(after)
+        if has_other_writers or has_other_parents:
             self.queue.add(state.parent.uid, (record.part,))
 
     def compare(self, state: ParentState, key: Key, live: Live | None, *, changed: bool = False) -> None:
@@ -421,6 +430,11 @@ def _sees_tenant(scope: Scope, world: Tenancy, name: str) -> bool:
     if scope.home:
         return world.owner.get(scope.home) == name
     return scope.tenants is None or scope.tenants.matches(labels_of(world.tenants[name]))
+
+
+def _protections(live: Live) -> set[tuple[str, bool, str]]:
+    """How each parent protects an object, if it has several."""
+    return {(hold.manager, hold.protects, hold.protection) for hold in live.holdings} if len(live.holdings) > 1 else set()
 
 
 def _has_kind(state: ParentState, group: str, kind: str) -> bool:

@@ -8,6 +8,7 @@ it from managedFields, without the server's defaults.
 | `changes` | Adopt, Apply | fields that get another value; without values for a Secret, or for a parent that reads Secrets |
 | `marks` | Adopt, Apply | Copyhold's labels and annotations would change |
 | `taken` | Adopt, Apply | fields of other field managers: a Conflict, or the fields that `force` takes over |
+| `is_conflict` | Adopt, Apply | the fields in `taken` are not taken over |
 | `falls` | Release | fields that no other field manager owns |
 | `recreated` | Apply | the object would be deleted and created again (`policy.recreate`) |
 | `note` | Adopt, Apply | the next `Record.note`, if the apply inherits fields |
@@ -27,6 +28,7 @@ from manager.reconcile.ssa import actor_for, send_apply, stored_entries
 from manager.reconcile.transfer import PlannedTransfer
 from manager.reconcile.writing import check_recreate
 from policy.plan.decide import Decision, Owner, Verb, to_apply
+from policy.plan.precedence import unyielding
 from policy.plan.rejections import claim, leftovers, recreates, with_remedy
 from policy.plan.transfers import after_transfer, may_inherit, predicted_note
 from policy.plan.write_options import PreparedApply, as_sole_owner, lacks_owner, looks, prepare_apply, reclaimed_entries, without
@@ -62,6 +64,7 @@ class Preview:
     problem: Problem | None = None
     recreated: bool = False
     note: str | None = None
+    is_conflict: bool = False
 
     def without_values(self) -> "Preview":
         """The same preview with only the paths of the changes."""
@@ -124,7 +127,7 @@ class DryRun:
                 note = None
         except Conflict as problem:
             wiped = lacks_owner(decision, problem)
-            return _simulate(decision, owner, before) if before and wiped else Preview(taken=problem.fields)
+            return _simulate(decision, owner, before) if before and wiped else Preview(taken=problem.fields, is_conflict=True)
         except Rejected as problem:
             if before is None:
                 raise
@@ -186,11 +189,13 @@ def _simulate(decision: Decision, owner: Owner, live: Manifest) -> Preview:
         writing = _prepare(decision, owner, inherited)
     except Blocked as problem:
         return Preview(problem=problem)
-    taken = disputed(desired, _taken_fields(writing, live if decision.forces else inherited, owner))
-    if taken and not decision.forces:
-        return Preview(taken=taken)
+    contested = _taken_fields(writing, live if decision.forces else inherited, owner)
+    if conflicts := unyielding(decision, contested):
+        return Preview(taken=conflicts, is_conflict=True)
     after = without(simulate_apply(inherited, writing.body, owner.manager), desired.nulls)
-    return replace(_compare(live, after, taken), note=predicted_note(decision, inherited) if inherits else None)
+    return replace(
+        _compare(live, after, disputed(desired, contested)), note=predicted_note(decision, inherited) if inherits else None
+    )
 
 
 # From files.

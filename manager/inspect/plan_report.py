@@ -48,7 +48,7 @@ class PlannedTarget:
     @property
     def force(self) -> bool:
         """Whether the apply would take over fields from other field managers."""
-        return self.decision.forces
+        return self.decision.forces and not self.preview.is_conflict
 
     @property
     def verb(self) -> Verb:

@@ -18,7 +18,7 @@ from urllib.parse import quote, urlencode
 
 import orjson
 
-from apis.meta import PARENT_EXTRA, Manifest
+from apis.meta import PARENT_EXTRA, RESTRICTED, Manifest
 from apis.problems import AlreadyExists, Blocked, Expired, Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.common.plan_memory import check_limit, keep
@@ -460,7 +460,7 @@ class ApiCluster:
 
     def acting(self, actor: Actor | None) -> str:
         """The headers that impersonate a parent's ServiceAccount, with the parent's UID as the extra."""
-        return _impersonation_headers(actor.identity.user, actor.parent) if actor is not None else ""
+        return _impersonation_headers(actor.identity.user, actor.parent, restricted=actor.restricted) if actor is not None else ""
 
     async def proving(self, proof: str) -> str:
         """The headers with which the controller impersonates itself and adds a parent's UID as the extra.
@@ -569,7 +569,9 @@ def _patch_query(manager: str, force: str, *, dry_run: bool) -> str:
 
 
 @lru_cache(maxsize=128)
-def _impersonation_headers(user: str, parent: str) -> str:
+def _impersonation_headers(user: str, parent: str, *, restricted: bool = False) -> str:
     if not (user + parent).isascii() or not (user + parent).isprintable():
         raise Invalid(Reason.INVALID, f"{user[:80]!r} cannot be the name of a ServiceAccount")
-    return f"Impersonate-User: {user}\r\nImpersonate-Extra-{quote(PARENT_EXTRA, safe='')}: {parent}\r\n"
+    values = (parent, RESTRICTED) if restricted else (parent,)
+    extra = "".join(f"Impersonate-Extra-{quote(PARENT_EXTRA, safe='')}: {value}\r\n" for value in values)
+    return f"Impersonate-User: {user}\r\n{extra}"

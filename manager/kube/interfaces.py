@@ -43,6 +43,7 @@ class Actor:
 
     identity: Identity
     parent: str
+    restricted: bool = False  # admission refuses the request if it changes what the platform protects
 
 
 @value_class

@@ -32,7 +32,7 @@ from policy.kube.timestamps import format_time, parse_time
 from policy.plan.backoff import STALE_STEP, backoff, repair_delay
 from policy.plan.changes import is_harmless, stamped
 from policy.plan.contest import contested, is_repair
-from policy.plan.decide import PRUNES, Decision, Verb
+from policy.plan.decide import PRUNES, TRIED, Decision, Verb
 from policy.plan.order import Plan
 from policy.plan.prune_budget import deletes_data
 from policy.plan.records import announce
@@ -317,7 +317,7 @@ def _needs_watch(state: ParentState, decision: Decision, reason: Reason) -> bool
         return live is None or live.held_by(state.parent.manager) is None
     if reason == Reason.TERMINATING and state.parent.traits.finalizes_targets:  # the object of a deleted v2 instance may remain
         return live is not None and live.held_by(state.parent.manager) is None
-    return reason in (Reason.FOREIGN, Reason.FIELD_TAKEN, Reason.TAKEN_OVER, Reason.CONTROLLER_TAKEN, Reason.AWAITING_RESTORE)
+    return reason in (Reason.FOREIGN, Reason.PROTECTED, Reason.TAKEN_OVER, Reason.AWAITING_RESTORE, *TRIED)
 
 
 def _read_failure(decision: Decision) -> Problem | None:

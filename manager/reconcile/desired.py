@@ -157,6 +157,7 @@ def _with_places(
             elsewhere=bool(item) or (group.instance is not None and group.instance.elsewhere),
             write_options=replace(document.write_options, secret=True) if reads_secrets else document.write_options,
             immutable=bool(group.rendered) and in_controller,
+            local_permit=owner.temporary and owner.local,
             library=not in_controller,
             group=ref,
             lineage=NO_LINEAGE if document.source in independent else _lineage(document, origin),

@@ -1,8 +1,8 @@
 """The index of managed objects, filled by metadata watches. It needs about a hundred bytes for each object.
 
-Each object is one string: "<uid> <resourceVersion> <t or -><retention>[o] [=<controller UID>] [/<finalizer>...] <holding>...".
-A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>[K],<lineage>". Managers and finalizers are stored as
-numbers, because all targets of a parent have the same ones. An object with other writers has their JSON after a tab.
+Each object is one string: "<uid> <resourceVersion> <t or -><retention>[o][c] [=<controller UID>] [/<finalizer>...] <holding>...".
+A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>[K][P],<lineage>". Managers and finalizers are stored
+as numbers, because all targets of a parent have the same ones. An object with other writers has their JSON after a tab.
 """
 
 from collections import Counter
@@ -144,14 +144,15 @@ class TargetIndex:
             self._synced.discard((group, kind))
 
     def _pack(self, live: Live) -> str:
-        parts = [live.uid, live.version, ("t" if live.terminating else "-") + live.retention + ("o" if live.orphaned else "")]
+        optional = ("o" if live.orphaned else "") + ("c" if live.has_clients else "")
+        parts = [live.uid, live.version, ("t" if live.terminating else "-") + live.retention + optional]
         if live.controller:
             parts.append(f"={live.controller}")
         if live.finalizers:
             parts += [f"/{self._use_name(name)}" for name in live.finalizers]
         for hold in live.holdings:
             flags = f"{_MARKS.get(hold.mark, 'a')}{_LETTERS.get(hold.protection, '-')}{'L' if hold.lists else '-'}"
-            details = f"{hold.data_keys}{'K' if hold.keeps else ''},{hold.lineage}"
+            details = f"{hold.data_keys}{'K' if hold.keeps else ''}{'P' if hold.protects else ''},{hold.lineage}"
             parts.append(f"{self._use_name(hold.manager)}{flags}{hold.fields}:{details}")
         line = " ".join(parts)
         if live.taken_from or live.writers:
@@ -180,9 +181,10 @@ class TargetIndex:
             tuple(finalizers),
             controller,
             retention=_RETENTIONS[flags[1]],
-            orphaned=flags[2:] == "o",
+            orphaned="o" in flags[2:],
             taken_from=taken_from,
             writers=writers,
+            has_clients="c" in flags[2:],
         )
 
     def _holding(self, text: str) -> Holding:
@@ -210,7 +212,7 @@ class TargetIndex:
 def _parse_holding(manager: str, text: str) -> Holding:
     fields, _, details = text[3:].rpartition(":")
     keys, _, lineage = details.partition(",")
-    count = int(keys.removesuffix("K"))
+    count = int(keys.rstrip("KP"))
     return Holding(
         manager,
         _WORDS[text[0]],
@@ -218,8 +220,9 @@ def _parse_holding(manager: str, text: str) -> Holding:
         _PROTECTIONS.get(text[1], ""),
         text[2] == "L",
         count,
-        keeps=keys.endswith("K"),
+        keeps="K" in keys,
         lineage=lineage,
+        protects="P" in keys,
     )
 
 

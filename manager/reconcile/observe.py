@@ -21,6 +21,7 @@ from manager.reconcile.unresolved import is_known
 from policy.plan.batching import is_among
 from policy.plan.decide import Item
 from policy.plan.former_hooks import sparing_hooks
+from policy.plan.precedence import possible_kin, ranked
 from policy.plan.restored_instances import earlier_instance, may_be_restored
 from policy.record_index import RecordIndex
 from policy.ssa.ownership import Live, observe
@@ -46,7 +47,7 @@ async def observe_targets(
     sharers = rendering.sharers(inputs.intent, plan_ctx.tenancy)
     leaving = (sparing_hooks(record, hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
     return staying + await gathered(
-        _unrendered_item(live_reader, parent, sharers.narrowed(record), known=known(record), request=request)
+        _unrendered_item(plan_ctx, live_reader, parent, sharers.narrowed(record), known=known(record), request=request)
         for record in leaving
     )
 
@@ -57,7 +58,9 @@ async def observe_records(
     """One item for each requested record, as if nothing were rendered."""
     live_reader = _live_reader(plan_ctx, parent, actor)
     wanted = [record for key, record in records.items() if request.only is None or key in request.only]
-    items = await gathered(_unrendered_item(live_reader, parent, record, known=True, request=request) for record in wanted)
+    items = await gathered(
+        _unrendered_item(plan_ctx, live_reader, parent, record, known=True, request=request) for record in wanted
+    )
     return [await with_succession(plan_ctx, parent, item, request.now) for item in items]
 
 
@@ -122,10 +125,10 @@ async def _desired_items(
             at_once[key] = item
 
     read = await gathered(
-        _item(live_reader, parent, target, records.get(target.key), conditions.get(target.key, True), known, request)
+        _item(plan_ctx, live_reader, parent, target, records.get(target.key), conditions.get(target.key, True), known, request)
         for target in asked_for
     )
-    return [*at_once.values(), *[await with_succession(plan_ctx, parent, item, request.now) for item in read]]
+    return [*at_once.values(), *read]
 
 
 async def _evaluate_conditions(
@@ -158,7 +161,7 @@ def _cached_item(
     told, live = live_reader.cached(resource_of(target), key, record, fresh=key in request.fresh)
     if not told or (live is not None and live.held_by(manager) is None):
         return None
-    if live_reader.held(live, manager):  # another parent may offer it
+    if live is not None and len(live.holdings) > 1:  # another parent may offer it, or take precedence
         return None
     return Item(key, target, live, record, namespace_terminating=live_reader.place_is_going(key))
 
@@ -174,6 +177,7 @@ async def _body(live_reader: LiveReader, target: Desired) -> Manifest | Problem 
 
 
 async def _item(
+    plan_ctx: PlanContext,
     live_reader: LiveReader,
     parent: Parent,
     target: Desired,
@@ -189,12 +193,17 @@ async def _item(
     except Problem as problem:
         condition = await live_reader.explain(problem)
     held = live_reader.held(live, parent.manager)
-    kin = live is not None and live.held_by(parent.manager) is None and await live_reader.is_kin(target, held)
     going = live_reader.place_is_going(target.key)
-    return Item(target.key, target, live, record, condition, kin=kin, held=held, namespace_terminating=going)
+    item = Item(target.key, target, live, record, condition, held=held, namespace_terminating=going)
+    item = await with_succession(plan_ctx, parent, ranked(item, parent, plan_ctx.parent_of, plan_ctx.tenancy), request.now)
+    if not held or live is None or live.held_by(parent.manager) is not None:
+        return item
+    return replace(item, kin=await live_reader.is_kin(target, possible_kin(item)))
 
 
-async def _unrendered_item(live_reader: LiveReader, parent: Parent, record: Record, *, known: bool, request: PlanRequest) -> Item:
+async def _unrendered_item(
+    plan_ctx: PlanContext, live_reader: LiveReader, parent: Parent, record: Record, *, known: bool, request: PlanRequest
+) -> Item:
     """The item of a target that is recorded but no longer rendered."""
     live: Live | None = None
     unit_problem: Problem | None = None
@@ -206,4 +215,5 @@ async def _unrendered_item(live_reader: LiveReader, parent: Parent, record: Reco
             unit_problem = await live_reader.explain(problem)
     held = live_reader.held(live, parent.manager)
     going = live_reader.place_is_going(record.key)
-    return Item(record.key, None, live, record, unit_problem or True, known=known, held=held, namespace_terminating=going)
+    item = Item(record.key, None, live, record, unit_problem or True, known=known, held=held, namespace_terminating=going)
+    return ranked(item, parent, plan_ctx.parent_of, plan_ctx.tenancy)

@@ -70,10 +70,10 @@ class Peers:
         return [replace(item, desired=compared[item.key]) if item.key in compared else item for item in items]
 
     async def without_granted(self, subjects: Mapping[Key, Subjects], items: Mapping[Key, Item]) -> dict[Key, Subjects]:
-        """The subjects of bindings, without the people whom another parent of a binding names, or may name."""
+        """The subjects of bindings, without the people whom an equal or superior parent of a binding may name."""
         by_parent: dict[str, set[Key]] = {}
         for key in subjects:
-            for hold in items[key].held:
+            for hold in set(items[key].held).difference(items[key].below):
                 by_parent.setdefault(hold.parent, set()).add(key)
 
         result = dict(subjects)
@@ -106,7 +106,10 @@ class Peers:
         if not removals:
             return claims
 
-        for other in filter(_may_take_over, await self.reaching({key.namespace for key in removals})):
+        locks_out = not plan.owner.local and any(removal.source.policy.protect for removal in removals.values())
+        for other in await self.reaching({key.namespace for key in removals}):
+            if not _may_take_over(other, may_be_locked_out=locks_out and other.is_local):
+                continue
             for key, claim in (await self._claims_of(other, plan.owner, removals)).items():
                 claims.setdefault(key, []).append(claim)
         return claims
@@ -250,10 +253,11 @@ class Peers:
                 self._seconds -= loop.time() - started
 
     async def _may_create(self, other: Parent, owner: Owner, decision: Decision) -> bool | None:
-        """Whether a TenantResource could create the object as it is now. None if the server-side dry run has no answer."""
+        """Whether a local parent could create the object as it is now. None if the dry run has no answer."""
         plan_ctx = self._plan_ctx
         key = decision.key
-        if other.kind is not TENANT_RESOURCE or plan_ctx.check_create is None:
+        is_checked = other.kind is TENANT_RESOURCE or (other.is_local and not owner.local)
+        if not is_checked or plan_ctx.check_create is None:
             return True
         if key[:3] in self._unanswered:
             return None
@@ -288,8 +292,10 @@ def _targets_to_compare(items: list[Item]) -> dict[str, dict[Key, Desired]]:
             continue
         if item.condition is not True or desired.policy.force:
             continue
-        if record.payload != desired.digest or record.reason == Reason.FIELD_TAKEN:
-            for hold in item.held:
+        is_in_conflict = record.reason == Reason.FIELD_TAKEN
+        for hold in item.held:
+            is_changing = record.payload != desired.digest and hold not in item.below
+            if is_in_conflict or is_changing:
                 shared.setdefault(hold.parent, {})[item.key] = desired
     return shared
 
@@ -304,9 +310,11 @@ def _ready(parent: Parent) -> str:
     return str(ready["status"]) if ready.get("observedGeneration") == parent.generation else "Unknown"
 
 
-def _may_take_over(other: Parent) -> bool:
-    """Whether a parent may still adopt a target. A template instance has no conditions or waves, so it adopts all at once."""
-    return not other.deleting and not other.traits.temporary and (other.traits.has_groups or _ready(other) == "Unknown")
+def _may_take_over(other: Parent, *, may_be_locked_out: bool) -> bool:
+    """Whether a parent may still adopt a target. A template instance adopts all at once, unless protection stops it."""
+    if other.deleting or other.traits.temporary:
+        return False
+    return other.traits.has_groups or _ready(other) == "Unknown" or (may_be_locked_out and _ready(other) == "False")
 
 
 def _can_join(desired: Desired, decision: Decision, *, kin: bool) -> bool:

@@ -242,6 +242,7 @@ def owner_of(parent: Parent, identity: Identity | None, accounts: Accounts | Non
         controller_namespace=accounts.manager_namespace if accounts else "",
         blocks=blocked_by(parent) if parent.deleting else frozenset(),
         native=parent.traits.native_status,
+        local=parent.is_local,
     )
 
 

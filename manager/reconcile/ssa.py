@@ -12,6 +12,7 @@ from apis.problems import Conflict, Forbidden, Rejected, Stale
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.live import read_metadata, resource_of
 from policy.plan.decide import Decision, Owner, to_apply
+from policy.plan.precedence import is_restricted, unyielding
 from policy.plan.write_options import (
     PreparedApply,
     looks,
@@ -23,7 +24,7 @@ from policy.plan.write_options import (
     records_added_fields,
     without_former_controller,
 )
-from policy.ssa.agreement import as_stored, disputed, without_managers
+from policy.ssa.agreement import as_stored, without_managers
 from policy.ssa.entries import entries_of, pinned, replacing
 from policy.ssa.merge_lists import Lists, lists_in
 from policy.ssa.origin import unguarded
@@ -31,15 +32,18 @@ from policy.ssa.ownership import Live, field_manager, observe, pointer, without_
 from policy.ssa.payload import identity_only
 
 
-def actor_for(owner: Owner) -> Actor | None:
-    """The ServiceAccount to impersonate, or None if the controller uses its own permissions."""
-    return None if owner.itself else _actor(owner.account, owner.parent)
+def actor_for(owner: Owner, decision: Decision | None = None) -> Actor | None:
+    """The ServiceAccount to impersonate, or None if the controller uses its own permissions.
+
+    A write that inherits fields passes its `decision`, because an offer lifts the restriction of a local parent.
+    """
+    return None if owner.itself else _actor(owner.account, owner.parent, restricted=is_restricted(owner, decision))
 
 
 @lru_cache(maxsize=128)
-def _actor(account: str, parent: str) -> Actor:
+def _actor(account: str, parent: str, *, restricted: bool) -> Actor:
     namespace, _, name = account.partition("/")
-    return Actor(Identity(namespace, name), parent)
+    return Actor(Identity(namespace, name), parent, restricted)
 
 
 def proof_for(owner: Owner) -> str:
@@ -138,7 +142,7 @@ async def patch(cluster: Cluster, owner: Owner, decision: Decision, operations: 
     if not operations:
         return None
     key = decision.key
-    actor = actor_for(owner)
+    actor = actor_for(owner, decision)
     proof = proof_for(owner)
     patched = await cluster.json_patch(resource_for(decision), key.namespace, key.name, operations, actor=actor, proof=proof)
     return replace(decision, item=replace(decision.item, live=observe(patched)))
@@ -198,7 +202,10 @@ async def dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:
 
 
 async def send_apply(cluster: Cluster, owner: Owner, writing: PreparedApply, *, dry_run: bool = False) -> Applied:
-    """Apply, and force it if only merged lists, previous writers or agreeing parents conflict. The body is then pinned."""
+    """Apply, and force it if only merged lists, previous writers or agreeing parents conflict. The body is then pinned.
+
+    On an object with `Item.superiors`, `policy.force` also takes effect only after a look at the conflicts.
+    """
     decision = writing.decision
     body = writing.body
     assert decision.item.desired is not None  # noqa: S101 - only desired targets are applied
@@ -207,13 +214,13 @@ async def send_apply(cluster: Cluster, owner: Owner, writing: PreparedApply, *, 
     except Conflict as problem:
         others = {field: manager for field, manager in problem.fields.items() if field not in writing.merged}
         others = without_managers(others, writing.previous)
-        conflicts = disputed(decision.item.desired, others)
+        conflicts = unyielding(decision, others)
         if conflicts == problem.fields:
             raise
         if conflicts:
             raise Conflict(str(problem), conflicts) from problem
 
-    if others and not dry_run:
+    if others and not dry_run and not decision.forces:
         stored = await _apply(cluster, owner, decision, body, force=True, dry_run=True)
         body = as_stored(body, stored.object, owner.manager)
     return await _apply(cluster, owner, decision, body, force=True, dry_run=dry_run)
@@ -230,8 +237,8 @@ def _apply(
         desired.ref.name,
         orjson.dumps(body),
         manager=field_manager(owner.manager),
-        force=force or decision.forces,
-        actor=actor_for(owner),
+        force=force or decision.forces_all,
+        actor=actor_for(owner, decision),
         dry_run=dry_run,
         metadata=not dry_run,
         sensitive=desired.write_options.secret,

@@ -109,7 +109,7 @@ class PlannedTransfer:
             key.namespace,
             key.name,
             replacement_patch(self.after, result),
-            actor=actor_for(self.owner),
+            actor=actor_for(self.owner, self.decision),
             sensitive=desired is not None and desired.write_options.secret,
         )
 

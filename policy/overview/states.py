@@ -35,6 +35,7 @@ _FORGOTTEN = State.WAITING, "None. The target no longer exists, and Copyhold rem
 _REASONS: Mapping[Reason, tuple[State, str]] = {
     **dict.fromkeys(AUTHOR, (State.FAILED, "Correct the parent or its Template. Copyhold does not retry until then.")),
     Reason.FOREIGN: (State.FAILED, "Rename the target, or set policy.creation: Merge if the message offers that."),
+    Reason.PROTECTED: (State.FAILED, "Rename or remove the target, because another parent protects the object."),
     Reason.FIELD_TAKEN: (State.FAILED, "Stop applying the field, or set policy.force: true if the message offers that."),
     Reason.FORBIDDEN: (State.FAILED, "Create the ServiceAccount and its roles with `copyhold rbac KIND/NAME`."),
     Reason.ACCOUNT_MISSING: (State.FAILED, "Create the ServiceAccount, or set spec.serviceAccount."),

@@ -5,6 +5,7 @@ this parent, although its managedFields do not. "Metadata" means Copyhold's labe
 
 | desired | live | managed | verb, reason |
 | --- | --- | --- | --- |
+| yes, in a local parent | yes, and the platform protects all of it | any | Conflict Protected |
 | yes, condition false | any | any | Skip ConditionNotMet (the metadata may change) |
 | yes, condition false | yes | restored | Adopt ConditionNotMet (metadata only) |
 | yes | no | - | Create Missing; Skip Terminating for the Namespace that it was rendered for |
@@ -12,6 +13,7 @@ this parent, although its managedFields do not. "Metadata" means Copyhold's labe
 | yes | yes | restored | Apply Restored |
 | yes | yes | an earlier child of a library's owner | Adopt or Apply TakeOver, as created (only metadata on a false condition) |
 | yes, TakeOver | yes | no, or adopted | Adopt or Apply TakeOver, as created; Conflict Foreign for a source or another's target |
+| yes, in a platform parent | yes | by local kin only, who all offer it | Adopt TakeOver, as created |
 | yes | yes | yes or by kin, and another parent offers it | Apply HandedOver |
 | yes | yes | no | Adopt Foreign or Conflict FieldTaken under Merge; Conflict Foreign under Owner |
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |
@@ -28,7 +30,8 @@ this parent, although its managedFields do not. "Metadata" means Copyhold's labe
 
 Related parents ("kin") have the same `Kind.kin`. An object that a related parent created counts as managed. An object that a
 related parent offers is adopted like a restored one if the condition is false. `removal.py` may delay any pruning, and
-`cleaned_up.py` skips the Create of a Job that has run.
+`cleaned_up.py` skips the Create of a Job that has run. For the platform, the object of a local parent is unmanaged
+(`precedence.py`).
 
 A target's `apis.intent.WriteOptions` change some rows. With `take`, Adopt counts as created. Without `repair`, drift alone is
 Skip Unchanged. With `owner`, an object is Conflict ControllerTaken once an attempt shows that another controller owns it.
@@ -45,11 +48,12 @@ from apis.seen import ConflictBasis
 from apis.stakater.marks import DELETION_POLICY
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.decision import PRUNES, WRITES, Decision, Item, Owner, Verb
+from policy.plan.precedence import evicts, is_evicted, unless_locked
 from policy.plan.provenance import has_lost_ownership, is_earlier_child, is_managed, is_taken_over, restored_origin, was_created
-from policy.plan.remedies import NOT_TAKEN, foreign, left_behind
+from policy.plan.remedies import NOT_TAKEN, foreign, left_behind, of_tenant
 from policy.ssa.dropped import has_dropped_keys
 from policy.ssa.lineage import is_outdated
-from policy.ssa.origin import Origin
+from policy.ssa.origin import LOCAL_TITLE, Origin
 from policy.ssa.ownership import Holding, Live
 from policy.ssa.payload import Desired, digest_of, payload
 from policy.ssa.predecessor import Predecessor
@@ -96,6 +100,8 @@ def decide(item: Item, owner: Owner) -> Decision:
         return Decision(item, Verb.REMOVE, Reason.TERMINATING, created=True)
 
     decision = _decide_unwanted(item, owner) if item.desired is None else _decide_desired(item, item.desired, owner)
+    if item.above and item.desired is not None:
+        decision = unless_locked(decision, owner)
     if live is None or not decision.writes:
         return decision
 
@@ -146,9 +152,11 @@ def _decide_existing(item: Item, desired: Desired, live: Live, owner: Owner) -> 
         return Decision(item, Verb.APPLY if managed else Verb.ADOPT, Reason.TAKE_OVER, _TAKING, created=True)
     if not managed and not item.kin:
         return _decide_unmanaged(item, desired, live, owner)
+    if not managed and item.below and not item.staying:
+        return _take_over(item, desired, live, Verb.ADOPT, owner)
 
     created = not managed or was_created(item, owner)
-    if not created and desired.policy.creation is Creation.TAKE_OVER:
+    if evicts(item, desired) or (not created and desired.policy.creation is Creation.TAKE_OVER):
         return _take_over(item, desired, live, Verb.APPLY, owner)
     return _decide_managed(item, desired, live, owner, created=created)
 
@@ -274,14 +282,17 @@ def _decide_unmanaged(item: Item, desired: Desired, live: Live, owner: Owner) ->
         return _take_over(item, desired, live, Verb.ADOPT, owner)
     if live.replications:
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, REPLICATED)
+    if item.below and not item.staying and desired.as_source is None:
+        message = of_tenant([hold.title for hold in item.below], may_take=not owner.temporary)
+        return Decision(item, Verb.CONFLICT, Reason.FOREIGN, message)
     message = foreign(desired, disposable=not (item.held or owner.temporary), deleted=_deleted_parents(item, live, owner))
     return Decision(item, Verb.CONFLICT, Reason.FOREIGN, message)
 
 
 def _deleted_parents(item: Item, live: Live, owner: Owner) -> set[str]:
-    """The UIDs of the parents that the object names, except those that exist and manage it."""
+    """The UIDs of the parents that the object names, except those that exist and manage it, or that have to yield it."""
     named = {hold.parent for hold in live.holdings} | {origin.parent for origin in live.origins if origin.is_about(item.key)}
-    return named - {owner.parent, *(hold.parent for hold in item.held)}
+    return named - {owner.parent, *(hold.parent for hold in (*item.held, *item.below))}
 
 
 def _take_over(item: Item, desired: Desired, live: Live, verb: Verb, owner: Owner) -> Decision:
@@ -292,7 +303,8 @@ def _take_over(item: Item, desired: Desired, live: Live, verb: Verb, owner: Owne
     if item.staying:
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, NOT_TAKEN)
     deleted = _deleted_parents(item, live, owner)
-    if any(origin.parent in deleted and origin.title != owner.title and origin.is_about(item.key) for origin in live.origins):
+    origins = (origin for origin in live.origins if owner.local or not origin.title.startswith(LOCAL_TITLE))
+    if any(origin.parent in deleted and origin.title != owner.title and origin.is_about(item.key) for origin in origins):
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, left_behind(deleted, "this parent takes it over"))
     if desired.as_source is not None and desired.as_source.shared:
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, foreign(desired, disposable=False))
@@ -307,7 +319,7 @@ def _decide_unwanted(item: Item, owner: Owner) -> Decision:
         return Decision(item, Verb.SKIP, Reason.ABSENT)
 
     lost = not is_managed(item, owner) or is_taken_over(item, owner) or has_lost_ownership(live, owner)
-    if lost:
+    if lost or is_evicted(item, live, owner):
         return Decision(item, Verb.SKIP, Reason.REPLACED)
 
     if live.terminating and owner.finalizer in live.finalizers:
@@ -352,7 +364,7 @@ def _stays_for_another(item: Item, owner: Owner) -> bool:
         return False
     origin = restored_origin(item, owner)
     predecessor = "" if origin is None else origin.parent
-    return any(hold.parent != predecessor for hold in item.held)
+    return any(hold.parent != predecessor for hold in (*item.held, *item.guards))
 
 
 def _awaits_own_finalizer(live: Live, owner: Owner) -> bool:

@@ -50,6 +50,7 @@ class Owner:
     predecessor: Predecessor | None = None  # the Capsule replication whose targets the parent takes over
     native: bool = True  # its kind is not one of Template Operator
     blocks_namespace: bool = False  # the parent and its namespace are being deleted, so it must not wait for anything
+    local: bool = False  # `Parent.is_local`
     traits: Traits = field(init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
@@ -85,11 +86,23 @@ class Item:
     successor: bool = False  # one of `held` is a permit that continues the access, and deletes the target at its own end
     offered_by: tuple[str, ...] = ()  # the holders among `held` that wait for this parent to take the object over
     restored: Origin | None = None  # the Template instance that had applied it before a restore
+    above: tuple[Holding, ...] = ()  # the other parents that take precedence over this one (`precedence.py`)
+    below: tuple[Holding, ...] = ()  # the local parents, if this one belongs to the platform
 
     @property
     def staying(self) -> tuple[Holding, ...]:
-        """The other parents that do not offer the object to this one."""
-        return tuple(hold for hold in self.held if hold.manager not in self.offered_by)
+        """The other parents that neither offer the object to this one, nor have to yield it."""
+        return tuple(hold for hold in self.held if hold.manager not in self.offered_by and hold not in self.below)
+
+    @property
+    def superiors(self) -> tuple[Holding, ...]:
+        """The parents whose fields this one must not change. An offer ends their precedence."""
+        return tuple(hold for hold in self.above if hold.manager not in self.offered_by) if self.above else ()
+
+    @property
+    def guards(self) -> tuple[Holding, ...]:
+        """The superiors that protect the object."""
+        return tuple(hold for hold in self.superiors if hold.protects)
 
 
 @value_class
@@ -130,12 +143,17 @@ class Decision:
         Its labels are applied even if the content must wait.
         """
         has_inherited = self.item.live is not None and bool(self.item.live.heirs)  # that apply would remove the inherited fields
-        return self.verb == Verb.APPLY and self.item.kin and not has_inherited
+        return self.verb == Verb.APPLY and self.item.kin and not has_inherited and not self.item.guards
 
     @property
     def forces(self) -> bool:
-        """Whether the apply overwrites the fields of other field managers."""
+        """Whether the apply overwrites the fields of other field managers, apart from those of `Item.superiors`."""
         return self.item.desired is not None and (self.item.desired.policy.force or self.reason == Reason.TAKE_OVER)
+
+    @property
+    def forces_all(self) -> bool:
+        """Whether the apply can be forced without a look at its conflicts."""
+        return self.forces and not self.item.superiors
 
     @property
     def may_undo_edit(self) -> bool:

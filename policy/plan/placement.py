@@ -47,6 +47,7 @@ class Place:
     elsewhere: bool = False  # a document may name a namespace other than the unit's
     write_options: WriteOptions = PLAIN
     immutable: bool = False  # the document is part of a permit's snapshot, and never changes
+    local_permit: bool = False  # the parent is a permit of a local template
     library: bool = False  # the parent is an owner of the Python library
     group: GroupRef = NO_GROUP
     lineage: Lineage = NO_LINEAGE
@@ -158,6 +159,7 @@ def place(
         nulls=gone,
         own_unit=own_unit,
         states_orphan=where.library and where.policy.deletion == Deletion.ORPHAN,
+        states_local=where.local_permit,
         lineage=where.lineage,
         item=where.item,
         scope=_recorded_scope(ref, where),

@@ -11,6 +11,7 @@ from apis.record import MESSAGE_LIMIT, SHARED, Record
 from policy.kube.conditions import cut
 from policy.kube.timestamps import format_time
 from policy.plan.decide import OLD_KEYS, TRIED, Decision, Owner, Verb, conflict_basis, spares_keys
+from policy.plan.precedence import sharing_note
 from policy.plan.remedies import field_taken
 from policy.plan.subjects import recorded_people
 from policy.plan.takeovers import takeover_note, was_taken
@@ -137,6 +138,8 @@ def _is_original(decision: Decision, desired: Desired, live: Live | None) -> boo
 
 
 def _note(decision: Decision, owner: Owner, live: Live | None) -> str:
+    if decision.item.below and (note := sharing_note(decision.item, live, owner)):
+        return _cut(note)
     return takeover_note(decision.item, live) if decision.created and owner.traits.has_groups else ""
 
 
@@ -209,8 +212,8 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
             return _after_unmet_condition(decision, desired, placed, owner)
         case Reason.TERMINATING if item.namespace_terminating:
             return replace(placed, ok=True, reason=decision.reason, message="") if item.record and record.uid else None
-        case Reason.FOREIGN | Reason.TAKEN_OVER | Reason.FIELD_TAKEN | Reason.CONTROLLER_TAKEN:
-            return _after_conflict(decision, desired, placed)
+        case Reason.FOREIGN | Reason.PROTECTED | Reason.TAKEN_OVER | Reason.FIELD_TAKEN | Reason.CONTROLLER_TAKEN:
+            return _after_conflict(decision, desired, placed, owner)
         case _:
             return replace(placed, ok=False, reason=decision.reason, message=_cut(decision.message))
 
@@ -233,11 +236,12 @@ def _after_unmet_condition(decision: Decision, desired: Desired, record: Record,
     return replace(record, policy=policy, pending=pending, seen="", ok=True, reason=decision.reason, message=decision.message)
 
 
-def _after_conflict(decision: Decision, desired: Desired, record: Record) -> Record:
-    if decision.reason in (Reason.FOREIGN, Reason.TAKEN_OVER):
+def _after_conflict(decision: Decision, desired: Desired, record: Record, owner: Owner) -> Record:
+    live = decision.item.live
+    is_locked_out = decision.reason == Reason.PROTECTED and live is not None and live.held_by(owner.manager) is None
+    if is_locked_out or decision.reason in (Reason.FOREIGN, Reason.TAKEN_OVER):
         record = replace(record, uid="", created=False, pending=False)
 
-    live = decision.item.live
     basis = conflict_basis(desired, live, decision.item.offered_by) if live is not None else ""
     return replace(record, seen=basis, ok=False, reason=decision.reason, message=_cut(decision.message))
 

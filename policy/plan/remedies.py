@@ -1,9 +1,10 @@
 """Chooses the advice for a conflict. It suggests only remedies that work for this target and parent, and that lose no data."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 
 from apis.meta import GROUP
 from policy.kube.contents import is_stateless
+from policy.plan.failures import some
 from policy.ssa.payload import Desired
 
 RENAME = "give the target another name"
@@ -38,6 +39,12 @@ def foreign(desired: Desired, *, disposable: bool, deleted: Collection[str] = ()
     take = f", {TAKE}" if disposable and not desired.own_unit else ""
     remedies = f"{ADOPT}{take}, or {other}"
     return left_behind(deleted, remedies) if deleted else f"the object exists and was not created by this parent: {remedies}"
+
+
+def of_tenant(titles: Sequence[str], *, may_take: bool) -> str:
+    """The message for the platform, if local parents manage the object."""
+    take = "set policy.creation: TakeOver to take it from that parent and lose that parent's fields, " if may_take else ""
+    return f"{some(titles)} manages the object: {take}{ADOPT}, or {RENAME}"
 
 
 def field_taken(desired: Desired, managers: Collection[str], *, permit: bool) -> str:

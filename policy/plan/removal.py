@@ -22,6 +22,7 @@ from policy.plan.deletion import orphans_all
 from policy.plan.failures import some
 from policy.plan.items import may_replace
 from policy.plan.order import Plan
+from policy.plan.precedence import unless_outlasting
 from policy.plan.subjects import Person, Replacements
 from policy.record_index import RecordIndex
 
@@ -67,13 +68,13 @@ class Facts:
 def judge(plan: Plan, facts: Facts) -> Plan:
     """The plan with a Skip in place of each removal that must wait. The revocation of a permit never waits."""
     if plan.owner.temporary:
-        return plan
+        return plan.having(map(unless_outlasting, plan.decisions))
 
     unfinished: dict[str, list[tuple[Key, Change]]] = {}
     for key, record in facts.records.failed.items():
         if record.change is not None and record.change.payload:
             unfinished.setdefault(record.unit, []).append((key, record.change))
-    return plan.having(_judge(decision, plan.owner, facts, unfinished) for decision in plan.decisions)
+    return plan.having(unless_outlasting(_judge(decision, plan.owner, facts, unfinished)) for decision in plan.decisions)
 
 
 def _judge(decision: Decision, owner: Owner, facts: Facts, unfinished: Mapping[str, list[tuple[Key, Change]]]) -> Decision:
@@ -161,6 +162,8 @@ def _hand_over(decision: Decision, claims: Sequence[Claim], facts: Facts) -> Dec
     offered = change.offered or format_time(facts.now)
     waited = (facts.now - parse_time(offered)).total_seconds()
     claims = [claim for claim in claims if claim.permitted is not False]
+    if not facts.parent.is_local and any(claim.named and not claim.tenant for claim in claims):
+        claims = [claim for claim in claims if not claim.tenant]  # a tenant must not intercept a move within the platform
     awaited = [claim for claim in claims if waited < _max_delay(claim, facts, decision.key)]
     if not awaited:
         is_wanted = decision.verb == Verb.REMOVE and any(claim.named for claim in claims)

@@ -1,4 +1,4 @@
-"""Decides from whom a write inherits fields: another parent, a Capsule replication, or another tool."""
+"""Decides from whom a write inherits fields: another parent, a Capsule replication, or another client."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -6,11 +6,12 @@ from dataclasses import replace
 from apis.intent import Creation
 from apis.meta import Manifest
 from apis.reasons import Reason
-from policy.plan.decision import Decision, Owner
+from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.takeovers import previous_roles, takeover_note, unfinished
 from policy.ssa.entries import entries_of, own_entry
 from policy.ssa.field_sets import Fields, fields_of
 from policy.ssa.hand_over import from_parents
+from policy.ssa.overriding import evicted, overriding
 from policy.ssa.ownership import observe
 from policy.ssa.predecessor import from_replication
 from policy.ssa.take_over import TakeOver
@@ -23,9 +24,24 @@ def may_inherit(decision: Decision, owner: Owner) -> bool:
     item = decision.item
     if item.live is None:
         return False
-    if item.offered_by or _succeeds_replication(decision, owner):
+    if item.offered_by or _succeeds_replication(decision, owner) or _overrides(decision, owner):
         return True
     return decision.reason == Reason.TAKE_OVER or _completes(decision, owner) or _repeats(decision)
+
+
+def _overrides(decision: Decision, owner: Owner) -> bool:
+    """Whether the update of a target may have to take fields from local parents, or from the clients of a protected object."""
+    if decision.verb != Verb.APPLY or decision.remark:
+        return False
+    return bool(decision.item.below) or _has_shadows(decision, owner)
+
+
+def _has_shadows(decision: Decision, owner: Owner) -> bool:
+    live = decision.item.live
+    if live is None or not live.has_clients or not decision.created:
+        return False
+    mine = live.held_by(owner.manager)
+    return mine is not None and mine.protects
 
 
 def _succeeds_replication(decision: Decision, owner: Owner) -> bool:
@@ -61,6 +77,18 @@ def after_transfer(
     for transfer in _transfers(decision, owner, found, unowned):
         after = inherited(after, heir, transfer)
         previous |= transfer.previous
+
+    desired = decision.item.desired
+    assert desired is not None  # noqa: S101 - only desired targets are applied
+    local = [hold.manager for hold in decision.item.below]
+    if local and decision.reason == Reason.TAKE_OVER:
+        after, managers = evicted(after, desired, owner.manager, local)
+        return after, previous | managers
+    if _overrides(decision, owner):
+        transfer = overriding(
+            after, desired, owner.manager, local, created=decision.created, protected=_has_shadows(decision, owner)
+        )
+        return inherited(after, heir, transfer), previous | transfer.previous
     return after, previous
 
 
@@ -69,7 +97,7 @@ def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Field
     assert item.desired is not None  # noqa: S101 - only desired targets are applied
     take_over = TakeOver(found, item.desired, owner.manager)
     if decision.reason == Reason.TAKE_OVER:
-        yield take_over.first(unowned)
+        yield take_over.first(unowned, author=_local_author(item))
     elif _completes(decision, owner):
         yield take_over.completing(previous_roles(item))
     elif _repeats(decision):
@@ -79,6 +107,12 @@ def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Field
         yield from_parents(found, item.desired, item.offered_by)
     if owner.predecessor is not None and _succeeds_replication(decision, owner):
         yield from_replication(found, owner.predecessor.prefix, created=decision.created)
+
+
+def _local_author(item: Item) -> str:
+    """The local parent that counts as the previous writer, unless the object is older than its parents."""
+    is_created = item.live is not None and any(hold.mark == "created" for hold in item.live.holdings)
+    return item.below[0].title if item.below and is_created else ""
 
 
 def predicted_note(decision: Decision, after: Manifest) -> str:

@@ -30,6 +30,9 @@ PERMIT_TITLE = "ResourcePermit/"
 PERMIT_MANAGER = f"{GROUP}/resourcepermit/"
 """The prefixes of a permit's title and of its field manager."""
 
+LOCAL_TITLE = "TenantResource/"
+"""The prefix of the titles that only local parents have."""
+
 
 @value_class
 class Origin:

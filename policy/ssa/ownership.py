@@ -98,6 +98,8 @@ class Holding:
     orphans: bool = field(default=False, compare=False)  # see `Desired.states_orphan`; the index omits it
     keeps: bool = False  # see `Desired.states_keep`
     lineage: str = ""  # the fingerprint of its lineage annotation
+    protects: bool = False  # it has `policy.protect`, or is the instance of a strict Template
+    title: str = field(default="", compare=False)  # the parent's name in messages; only in `Item.above` and `Item.below`
 
     @property
     def parent(self) -> str:
@@ -130,6 +132,7 @@ class Live:
     orphaned: bool = False  # it has the label ORPHANED
     taken_from: str = ""  # the value of the annotation TAKEN_FROM
     writers: tuple[Writer, ...] = ()  # the other clients, if it counts as created by a parent
+    has_clients: bool = False  # a field manager that is no parent has written it
     heirs: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `heirs_in`
 
     def held_by(self, manager: str) -> Holding | None:
@@ -163,7 +166,7 @@ def summarize(manifest: Manifest) -> Live:
     metadata = manifest["metadata"]
     holdings = tuple(_holdings(metadata))
     controller = (controller_of(manifest) or {}).get("uid", "") if "ownerReferences" in metadata else ""
-    has_other_entries = len(metadata.get("managedFields") or ()) > len(holdings)
+    has_clients = len(metadata.get("managedFields") or ()) > len(holdings) and bool(clients(manifest))
     return Live(
         uid=metadata["uid"],
         version=metadata["resourceVersion"],
@@ -175,13 +178,14 @@ def summarize(manifest: Manifest) -> Live:
         generation=metadata.get("generation", 0),
         orphaned=ORPHANED in (metadata.get("labels") or ()),
         taken_from=(metadata.get("annotations") or {}).get(TAKEN_FROM, "")[: 2 * MANAGER_LENGTH],
-        writers=_writers(manifest, holdings, controller) if has_other_entries else (),
+        writers=_writers(manifest, holdings, controller) if has_clients else (),
+        has_clients=has_clients,
     )
 
 
 def _writers(manifest: Manifest, holdings: Iterable[Holding], controller: str) -> tuple[Writer, ...]:
     creators = [hold.parent for hold in holdings if hold.mark == "created" and hold.manager.startswith(MANAGER_PREFIX)]
-    if not creators or not clients(manifest):
+    if not creators:
         return ()
     return writers_of(manifest, applied_by_parents(manifest), is_child=controller in creators)
 
@@ -243,7 +247,13 @@ def _holdings(metadata: Manifest) -> Iterator[Holding]:
                 # The digest includes the time, because a late apply from before a crash may change values without changing the
                 # fields.
                 digest = digest_of([fields, entry.get("time")])
-                yield Holding(holder, labels[label], digest, protection, lists, keys, orphans, keeps, fingerprint(lineage))
+                if holder.startswith(MANAGER_PREFIX):
+                    protects = PROTECTED in labels and f"{TARGET_PREFIX}{uid}" in annotations
+                else:
+                    protects = f"f:{STRICT}" in owned
+                yield Holding(
+                    holder, labels[label], digest, protection, lists, keys, orphans, keeps, fingerprint(lineage), protects
+                )
 
 
 def _holders(manager: str, labels: Manifest) -> Sequence[str]:

@@ -19,6 +19,7 @@ from apis.meta import (
     ADDED_PREFIX,
     LINEAGE_PREFIX,
     LISTS_PREFIX,
+    LOCAL_PREFIX,
     MANAGED,
     ORIGIN_PREFIX,
     ORPHAN_PREFIX,
@@ -65,6 +66,7 @@ ANNOTATION_PREFIXES = (
     ORPHAN_PREFIX,
     ADDED_PREFIX,
     LINEAGE_PREFIX,
+    LOCAL_PREFIX,
 )
 _PREFIXES = LABEL_PREFIXES + ANNOTATION_PREFIXES
 
@@ -105,6 +107,7 @@ class Desired:
     as_source: SourceUse | None = None  # set if the parent also reads the object
     groups: tuple[GroupRef, ...] = (NO_GROUP,)  # those that render it, in the order of `sources`
     states_keep: bool = False  # its orphan annotation has the value KEEP
+    states_local: bool = False  # an annotation tells admission that its permit has a local template
     lineage: Lineage = NO_LINEAGE  # not part of `digest`, so that it starts no rollout
     item: str = ""  # `Record.item`
     item_digest: str = ""  # `Record.item_digest`
@@ -251,6 +254,8 @@ def marks(
         annotations[f"{ORPHAN_PREFIX}{parent}"] = "true"
     elif desired.states_keep:
         annotations[f"{ORPHAN_PREFIX}{parent}"] = KEEP
+    if desired.states_local:
+        annotations[f"{LOCAL_PREFIX}{parent}"] = "true"
     if desired.lineage.direct:
         annotations[f"{LINEAGE_PREFIX}{parent}"] = format_lineage(desired.lineage)
     if desired.until:

@@ -52,8 +52,13 @@ class TakeOver:
     desired: Desired
     holder: str
 
-    def first(self, unowned: Fields = frozenset()) -> Transfer:
-        """The transfer from the previous writer. The `unowned` fields count as one more client."""
+    def first(self, unowned: Fields = frozenset(), author: str = "") -> Transfer:
+        """The transfer from the previous writer. The `unowned` fields count as one more client.
+
+        `author` names a local parent of an object that a parent has created. No third party is then taken for its writer.
+        """
+        if author:
+            return replace(self._from(self._tools()), taken_from=author)
         if self._has_inherited():  # a third party must not be mistaken for the writer whose entry has already passed
             return self._from(self._tools())
 
@@ -85,6 +90,12 @@ class TakeOver:
         duplicates = [entry for entry in self._clients() if fields_of(entry) <= applied]
         tools = [*self._tools(), *duplicates]
         return Transfer(lambda entry: applied if entry in tools else frozenset(), self._claims())
+
+    def staying(self, previous: Entries) -> Fields:
+        """The content of these entries that does not pass."""
+        return frozenset(
+            field for entry in previous for field in fields_of(entry) - self._inheritable(entry) if is_content(field)
+        )
 
     def _from(self, previous: Entries) -> Transfer:
         def passing(entry: Manifest) -> Fields:

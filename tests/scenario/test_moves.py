@@ -101,7 +101,7 @@ def test_a_parent_that_fails_to_render_keeps_the_data_that_it_names(stage):
 @pytest.mark.parametrize("names", [[], ["old", "team"]], ids=["all names", "generated role"])
 def test_parent_of_a_tenant_keeps_only_an_object_that_it_could_create(stage, target, verbs, policy, kept, names):
     it = Edits(stage)
-    old = it.parent("a", group(target))
+    old = it.parent("a", group(target, policy={"protection": "Fields"}))
     rules = [{"apiGroups": ["", RBAC], "resources": ["configmaps", "rolebindings"], "verbs": verbs, "resourceNames": names}]
     stage.grant(stage.service_account("default", it.space), rules, it.space)
     stage.ready(stage.tenant_resource("c", it.space, group(target, policy=policy)))

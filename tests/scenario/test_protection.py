@@ -167,7 +167,7 @@ def test_new_service_account_replaces_the_former_one(stage: Stage) -> None:
     as_account(stage, latter).merge_patch(live, {"data": {"c": "4"}}).expect(200)
 
 
-def test_service_accounts_of_both_parents_can_write_a_shared_target(stage: Stage) -> None:
+def test_a_shared_target_is_protected_from_the_service_account_of_the_other_parent(stage: Stage) -> None:
     former, latter = powerful(stage, "former"), powerful(stage, "latter")
     stage.manager()
     parents = [
@@ -177,7 +177,8 @@ def test_service_accounts_of_both_parents_can_write_a_shared_target(stage: Stage
     for parent in parents:
         stage.ready(parent)
     for account in (former, latter):
-        as_account(stage, account).merge_patch(here(stage, "x"), {"data": {account.name: "1"}}).expect(200)
+        refused(as_account(stage, account).merge_patch(here(stage, "x"), {"data": {account.name: "1"}}), PROTECTION)
+        refused(as_account(stage, account).delete(here(stage, "x")), PROTECTION)
     stage.delete(parents[0])
     refused(as_account(stage, former).merge_patch(here(stage, "x"), {"data": {"c": "1"}}), PROTECTION)
     as_account(stage, latter).merge_patch(here(stage, "x"), {"data": {"c": "1"}}).expect(200)

@@ -150,10 +150,10 @@ def test_two_tenant_resources_with_different_keys_share_one_object(stage: Stage)
     assert stage.api.get(config_map("x", namespace=namespace)).status == 404
 
 
-def test_tenant_resource_and_global_resource_can_share_a_created_target(stage: Stage) -> None:
+def test_tenant_resource_can_share_a_target_of_which_the_platform_protects_only_the_fields(stage: Stage) -> None:
     namespace = place(stage)
     stage.manager()
-    wide = every(stage, "wide", group(config_map("x", {"a": "1"})))
+    wide = every(stage, "wide", group(config_map("x", {"a": "1"}), policy={"protection": "Fields"}))
     stage.ready(wide)
     uid = stage.read(config_map("x", namespace=namespace))["metadata"]["uid"]
     local = stage.tenant_resource("local", namespace, group(config_map("x", {"b": "2"})))

@@ -170,7 +170,7 @@ def foreseen(decision: Decision, preview: Preview) -> Manifest:
     taken = sorted(preview.taken)
     if isinstance(problem, Forbidden):
         return row(desired.ref, "Forbidden", message=str(problem))
-    if taken and not desired.policy.force:
+    if taken and (preview.is_conflict or not desired.policy.force):
         held = "; ".join(f"{path} is owned by field manager {manager}" for path, manager in sorted(preview.taken.items()))
         remedy = field_taken(desired, preview.taken.values(), permit=False)  # the permit's failure message adds the rest
         return row(desired.ref, "Conflict", taken=taken, message=f"{held}: {remedy}")

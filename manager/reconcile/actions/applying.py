@@ -108,7 +108,7 @@ async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Deci
     body = marks_update(decision, owner, await read(options.cluster, owner, decision))
     key = decision.key
     manager = field_manager(owner.manager)
-    actor = actor_for(owner)
+    actor = actor_for(owner, decision)
     applied = await options.cluster.apply(
         resource_for(decision), key.namespace, key.name, orjson.dumps(body), manager=manager, force=True, actor=actor
     )

@@ -17,7 +17,7 @@ from apis.kind import EVERY, NATIVE, Kind, kinds
 from apis.meta import Manifest
 from apis.stakater import V2
 from apis.stakater.marks import STRICT
-from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_SYSTEM, VALIDATING
+from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_A_PERMIT, NOT_SYSTEM, VALIDATING
 from manager.admission.restores import UPDATES_FROM_BACKUP
 from manager.admission.webhooks import EVERYWHERE, Place, WebhookScope, configuration, webhook
 
@@ -95,7 +95,7 @@ def _drift_webhook(place: Place, bundle: str) -> Manifest:
         "rules": [rule],
         "sideEffects": "None",
         "objectSelector": {"matchLabels": {STRICT: "true"}},
-        "matchConditions": [*_NOT_SYSTEM_OR_CONTROLLER, _NOT_A_RESTORE],
+        "matchConditions": [*_NOT_SYSTEM_OR_CONTROLLER, _NOT_A_RESTORE, {"name": "not-a-permit", "expression": NOT_A_PERMIT}],
     }
 
 

@@ -16,7 +16,7 @@ from manager.reconcile.ssa import dry_run as ask
 from policy.plan.decide import Decision, Verb
 from policy.plan.order import Plan
 
-WAITS = frozenset({Reason.FOREIGN, Reason.TAKEN_OVER})
+WAITS = frozenset({Reason.FOREIGN, Reason.PROTECTED, Reason.TAKEN_OVER})
 """Conflicts that end when the object changes. Copyhold's regular watches do not report that change."""
 
 

@@ -330,12 +330,14 @@ def test_account_annotation_does_not_exempt_an_ordinary_user(bench: Bench) -> No
     refused(bench.user.delete(thing), NAME)
 
 
-def test_service_accounts_of_two_parents_can_both_write(bench: Bench) -> None:
+def test_a_service_account_is_not_exempt_from_the_protection_of_another_parent(bench: Bench) -> None:
     thing = bench.object(data={"a": "1"})
     bench.held(thing, parent="first")
     bench.hold(thing, "second", bench.unnamed).expect(200)
-    bench.other.merge_patch(thing, {"data": {"a": "2"}}).expect(200)
-    bench.account.merge_patch(thing, {"data": {"a": "3"}}).expect(200)
+    for account in (bench.account, bench.other):
+        refused(account.merge_patch(thing, {"data": {"a": "2"}}), NAME)
+        refused(account.merge_patch(thing, _metadata(labels={PROTECTED: None})), NAME)
+        refused(account.delete(thing), NAME)
 
 
 def test_service_account_of_a_non_protecting_parent_needs_the_user_extra(bench: Bench) -> None:

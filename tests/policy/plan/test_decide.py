@@ -54,6 +54,8 @@ OFFERED = "yes | yes | yes or by kin, and another parent offers it"
 TAKING = "yes, TakeOver | yes | no, or adopted"
 EARLIER_CHILD = "yes | yes | an earlier child of a library's owner"
 RESTORED_FALSE = "yes, condition false | yes | restored"
+LOCKED = "yes, in a local parent | yes, and the platform protects all of it | any"
+OFFERED_BY_TENANT = "yes, in a platform parent | yes | by local kin only, who all offer it"
 
 # A restored object has a new UID, and its origin names an earlier parent with the same title.
 HEIR = replace(OWNER, title="GlobalTenantResource//baseline", controller_namespace="copyhold-system")
@@ -80,7 +82,36 @@ MERGED_CHILD = replace(CHILD, holdings=(replace(hold(mark="adopted"), manager=LI
 
 OFFER = {"held": (hold(OTHER),), "offered_by": (hold(OTHER).manager,)}
 
+GUARD = replace(hold(OTHER), protects=True)
+GUARDED = {"held": (GUARD,), "above": (GUARD,)}
+TENANTS = hold(OTHER, kind="tenantresource")
+OF_TENANT = {"held": (TENANTS,), "below": (TENANTS,)}
+
 ROWS = [
+    *(
+        row(LOCKED, given_, Verb.CONFLICT, Reason.PROTECTED, "the tenant could not write it with kubectl", id=name)
+        for name, given_ in (
+            ("a locked object of kin", item(WANT, live(GUARD), kin=True, **GUARDED)),
+            ("a locked object, Merge and force", item(want(creation="Merge", force=True), live(GUARD), **GUARDED)),
+            ("a locked object, TakeOver", item(TAKER, live(GUARD), **GUARDED)),
+            ("a locked object that is shared already", item(WANT, live(hold(), GUARD), record(), **GUARDED)),
+        )
+    ),
+    row(
+        OFFERED_BY_TENANT,
+        item(WANT, live(TENANTS), kin=True, offered_by=(TENANTS.manager,), **OF_TENANT),
+        Verb.ADOPT,
+        Reason.TAKE_OVER,
+        "a tenant may have added fields with other clients, which a takeover removes or names",
+        id="a tenant offers its object",
+        created=True,
+    ),
+    row(
+        FOREIGN, item(WANT, live(TENANTS), **OF_TENANT), Verb.CONFLICT, Reason.FOREIGN, "it is unmanaged", id="a tenant's object"
+    ),
+    row(
+        TAKING, item(TAKER, live(TENANTS), **OF_TENANT), Verb.ADOPT, Reason.TAKE_OVER, "it is unmanaged", id="taken from a tenant"
+    ),
     *(
         row(OFFERED, given_, Verb.APPLY, Reason.HANDED_OVER, "the other parent waits for that apply", id=name, created=True)
         for name, given_ in (
