@@ -38,6 +38,7 @@ nav:
       - concepts/policies.md
       - concepts/deletion.md
       - concepts/transfers.md
+      - concepts/precedence.md
       - concepts/fairness.md
       - concepts/health.md
       - concepts/copies.md

@@ -39,12 +39,12 @@ class ResourcePolicy(Ruled):
 
     creation: Creation = Creation.OWNER
     """What to do if the object already exists. `Owner`: report a conflict, unless this resource created the object.
-    TenantResources and GlobalTenantResources can also share objects that one of them created. `Merge`: adopt the object.
-    `TakeOver`: take the object from another tool, remove that tool's other fields, and treat the object as created. It never
-    takes an object that another parent renders, and a permit template cannot use it."""
+    Resources of one kind can also share an object that one of them created. `Merge`: adopt the object.
+    `TakeOver`: take the object from another tool, remove that tool's other fields, and treat the object as created. A
+    GlobalTenantResource also takes the object from a parent that a tenant can write. A permit template cannot use it."""
     protect: Annotated[bool, Strict()] = True
     """Denies updates and deletion of the targets, even to administrators. Copyhold and the impersonated ServiceAccount are
-    exempt."""
+    exempt. Parents that a tenant can write are bound by the platform's protection, and theirs binds no administrator."""
     protection: Annotated[Protection, UNSTORED_DEFAULT] = Protection.OBJECT
     """What `protect` denies. `Object` (the default): every update. `Fields`: only updates of the fields that Copyhold applies.
     Both deny deletion. An adopted Namespace is always protected as `Fields`, and can be deleted."""

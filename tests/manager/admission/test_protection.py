@@ -14,6 +14,7 @@ from apis.meta import (
     PARENT_EXTRA,
     PARENT_PREFIX,
     PROTECTED,
+    RESTRICTED,
     TARGET_PREFIX,
 )
 from manager.admission.protection import NAME, protection
@@ -338,6 +339,30 @@ def test_a_service_account_is_not_exempt_from_the_protection_of_another_parent(b
         refused(account.merge_patch(thing, {"data": {"a": "2"}}), NAME)
         refused(account.merge_patch(thing, _metadata(labels={PROTECTED: None})), NAME)
         refused(account.delete(thing), NAME)
+
+
+@pytest.mark.parametrize(
+    ("origin", "allowed"),
+    [
+        ("Object GlobalTenantResource//x", set()),
+        ("Fields GlobalTenantResource//x", {"add"}),
+        ("Object TenantResource/team/x", {"add", "overwrite", "delete"}),
+    ],
+)
+def test_a_request_for_a_local_parent_cannot_change_what_the_platform_protects(
+    bench: Bench, origin: str, allowed: set[str]
+) -> None:
+    """The plan refuses these requests too, but it may be older than the protection."""
+    thing = bench.object(data={"a": "1"})
+    value = f"ConfigMap./{bench.namespace}/{thing['metadata']['name']} created {origin}"
+    bench.held(with_metadata(thing, {}, {f"{ORIGIN_PREFIX}first": value}), parent="first")
+    local = bench.admin.as_user(bench.unnamed, extra={PARENT_EXTRA: ["local", RESTRICTED]})
+
+    def apply(**data: str) -> Reply:
+        return local.apply(with_marks(thing | {"data": data}, "local", bench.unnamed), manager=field_manager("local"), force=True)
+
+    replies = {"add": apply(b="1"), "overwrite": apply(a="2"), "delete": local.delete(thing)}
+    assert {name: reply.status for name, reply in replies.items()} == {name: 200 if name in allowed else 403 for name in replies}
 
 
 def test_service_account_of_a_non_protecting_parent_needs_the_user_extra(bench: Bench) -> None:

@@ -110,10 +110,10 @@ spec:
                       properties:
                         creation:
                           description: 'What to do if the object already exists. `Owner`: report a conflict, unless this resource
-                            created the object. TenantResources and GlobalTenantResources can also share objects that one
-                            of them created. `Merge`: adopt the object. `TakeOver`: take the object from another tool, remove
-                            that tool''s other fields, and treat the object as created. It never takes an object that another
-                            parent renders, and a permit template cannot use it.'
+                            created the object. Resources of one kind can also share an object that one of them created. `Merge`:
+                            adopt the object. `TakeOver`: take the object from another tool, remove that tool''s other fields,
+                            and treat the object as created. A GlobalTenantResource also takes the object from a parent that
+                            a tenant can write. A permit template cannot use it.'
                           type: string
                           enum:
                           - Owner
@@ -122,7 +122,8 @@ spec:
                           default: Owner
                         protect:
                           description: Denies updates and deletion of the targets, even to administrators. Copyhold and the
-                            impersonated ServiceAccount are exempt.
+                            impersonated ServiceAccount are exempt. Parents that a tenant can write are bound by the platform's
+                            protection, and theirs binds no administrator.
                           type: boolean
                           default: true
                         protection:

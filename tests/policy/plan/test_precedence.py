@@ -1,0 +1,198 @@
+"""Which of two parents takes precedence, and what follows for the other one."""
+
+from dataclasses import replace
+
+import pytest
+
+from apis.kind import Parent
+from apis.reasons import Reason
+from apis.stakater.v2templateinstance import KIND as V2_INSTANCE
+from policy.plan.decide import Decision, Verb, decide
+from policy.plan.precedence import evicts, is_restricted, possible_kin, ranked, sharing_note, unless_outlasting, unyielding
+from policy.ssa.origin import Origin
+from policy.tenancy import Tenancy
+from tests.support.build import ME, OTHER, OWNER, hold, item, live, parent, record, want
+
+WANT = want()
+LOCAL = replace(OWNER, local=True)
+WORLD = Tenancy({}, {}, {"solar-dev": "solar", "solar-prod": "solar", "wind-dev": "wind"})
+
+
+def made(word, uid, namespace="solar-dev"):
+    if word == "instance":
+        return Parent(V2_INSTANCE, {"metadata": {"name": "x", "namespace": namespace, "uid": uid}})
+    if word.endswith("permit"):
+        kind = "GlobalResourcePermitTemplate" if word == "global permit" else "ResourcePermitTemplate"
+        return parent("x", kind="ResourcePermit", namespace=namespace, uid=uid, spec={"template": {"kind": kind}})
+    return parent("x", uid=uid) if word == "global" else parent("x", kind="TenantResource", namespace=namespace, uid=uid)
+
+
+def rank(me, other, *, home="solar-dev", exists=True, **holding):
+    """The other parent is `above` or `below`, with its title."""
+    theirs = made(other, OTHER)
+    held = replace(hold(), manager=theirs.manager, **{"protects": True, **holding})
+    given = item(WANT, live(held), held=(held,) if exists else ())
+    found = ranked(given, made(me, ME, home), lambda _uid: theirs if exists else None, WORLD)
+    return "".join(f"{side}: {each.title}" for side in ("above", "below") for each in getattr(found, side))
+
+
+@pytest.mark.parametrize(
+    ("me", "other", "details", "expected"),
+    [
+        ("local", "global", {}, "above: GlobalTenantResource x"),
+        ("local", "global", {"protects": False}, "above: GlobalTenantResource x"),
+        ("local", "global", {"exists": False}, f"above: the globaltenantresource with UID {OTHER}"),
+        ("local", "global", {"exists": False, "protects": False}, ""),
+        ("local", "local", {}, ""),
+        ("local", "local", {"home": "solar-prod"}, ""),
+        ("local", "instance", {}, "above: TemplateInstance solar-dev/x"),
+        ("local", "instance", {"protects": False}, ""),
+        ("local", "instance", {"exists": False}, ""),
+        ("local", "local permit", {}, "above: ResourcePermit solar-dev/x"),
+        ("local", "local permit", {"mark": "adopted"}, ""),
+        ("local permit", "local permit", {}, ""),
+        ("local permit", "global permit", {"mark": "adopted"}, "above: ResourcePermit solar-dev/x"),
+        ("instance", "local", {"home": "wind-dev"}, "above: a TenantResource of another team"),
+        ("instance", "local", {"home": "no-tenant"}, "above: a TenantResource of another team"),
+        ("instance", "local", {"home": "wind-dev", "protects": False}, ""),
+        ("global", "global", {}, ""),
+        ("global", "global permit", {}, ""),
+        ("global", "local", {}, "below: TenantResource solar-dev/x"),
+        ("global", "local", {"exists": False}, f"below: the tenantresource with UID {OTHER}"),
+        ("global", "local permit", {}, "below: ResourcePermit solar-dev/x"),
+        ("global", "local permit", {"exists": False}, ""),
+        ("global permit", "instance", {"home": "wind-dev"}, "below: TemplateInstance solar-dev/x"),
+    ],
+)
+def test_the_rank_of_another_parent(me, other, details, expected):
+    assert rank(me, other, **details) == expected
+
+
+GUARD = replace(hold(OTHER), protects=True, title="GlobalTenantResource x")
+ADOPTING = replace(GUARD, mark="adopted")
+FIELDS = replace(GUARD, protection="Fields")
+OPEN = replace(GUARD, protects=False)
+TENANTS = replace(hold(OTHER, kind="tenantresource"), title="TenantResource solar-dev/x")
+NAMESPACE = want("solar-dev", kind="Namespace", namespace="", creation="Merge")
+
+
+def under(above, desired=WANT, *own, known=None, **facts):
+    return item(desired, live(*own, above), known, **{"held": (above,), "above": (above,), **facts})
+
+
+@pytest.mark.parametrize(
+    ("given", "reason"),
+    [
+        pytest.param(under(FIELDS, kin=True), Reason.CHANGED, id="Fields"),
+        pytest.param(under(OPEN, kin=True), Reason.CHANGED, id="no protection"),
+        pytest.param(under(ADOPTING, NAMESPACE), Reason.FOREIGN, id="an adopted Namespace"),
+        pytest.param(under(GUARD, NAMESPACE), Reason.PROTECTED, id="a created Namespace"),
+        pytest.param(under(GUARD, kin=True, offered_by=(GUARD.manager,)), Reason.HANDED_OVER, id="an offer"),
+        pytest.param(under(GUARD, condition=False), Reason.CONDITION_NOT_MET, id="a false condition"),
+        pytest.param(under(GUARD, namespace_terminating=True), Reason.TERMINATING, id="a deleted namespace"),
+        pytest.param(under(ADOPTING, WANT, hold(), known=record()), Reason.UNCHANGED, id="its own object"),
+        pytest.param(under(ADOPTING, WANT, hold(), known=record(payload="old")), Reason.PROTECTED, id="an edit of its object"),
+        pytest.param(
+            under(ADOPTING, WANT, hold(mark="adopted"), known=record(created=False)), Reason.PROTECTED, id="both have adopted it"
+        ),
+        pytest.param(under(GUARD, None, known=record()), Reason.REPLACED, id="it was evicted"),
+        pytest.param(under(OPEN, None, known=record()), Reason.HELD_BY_ANOTHER, id="only a protected object proves that"),
+        pytest.param(under(GUARD, None, hold(), known=record(), held=()), Reason.HELD_BY_ANOTHER, id="a deleted guard"),
+    ],
+)
+def test_the_decision_of_a_local_parent(given, reason):
+    assert decide(given, LOCAL).reason == reason
+
+
+def test_a_permit_that_has_only_lost_its_entry_is_not_evicted():
+    given = under(FIELDS, None, known=record())
+    given = replace(given, live=replace(given.live, origins=(Origin(ME, "", created=True),)))
+    assert decide(given, replace(LOCAL, temporary=True)).verb == Verb.REMOVE
+
+
+@pytest.mark.parametrize(
+    ("above", "data", "verb"),
+    [(GUARD, False, "Release"), (GUARD, True, "Orphan"), (ADOPTING, False, "Orphan"), (FIELDS, False, "Orphan")],
+)
+def test_orphaned_fields_do_not_stay_in_an_object_of_the_platform(above, data, verb):
+    given = under(above, None, hold(), known=record(want(deletion="Orphan"), generated=data))
+    assert unless_outlasting(decide(given, LOCAL)).verb == verb
+
+
+@pytest.mark.parametrize(("force", "expected"), [(True, [".a", ".both"]), (False, [".a", ".b", ".both"])])
+def test_neither_force_nor_an_agreement_takes_a_field_of_the_platform(force, expected):
+    desired = replace(want(force=force), peers=((OPEN.manager, ()),))
+    conflicts = {".a": OPEN.manager, ".b": "kubectl", ".both": f"kubectl, {OPEN.manager}"}
+    assert sorted(unyielding(Decision(under(OPEN, desired), Verb.APPLY, Reason.CHANGED), conflicts)) == expected
+
+
+@pytest.mark.parametrize(
+    ("owner", "given", "restricted"),
+    [
+        pytest.param(OWNER, None, False, id="the platform"),
+        pytest.param(replace(LOCAL, temporary=True), None, False, id="a permit"),
+        pytest.param(LOCAL, None, True, id="a local parent"),
+        pytest.param(LOCAL, item(WANT, live(hold())), True, id="no other parent is known"),
+        pytest.param(LOCAL, item(WANT, live(TENANTS), offered_by=(TENANTS.manager,)), True, id="an offer of an equal"),
+        pytest.param(LOCAL, under(GUARD, offered_by=(GUARD.manager,)), False, id="an offer of the platform"),
+        pytest.param(
+            LOCAL,
+            replace(under(GUARD, offered_by=(GUARD.manager,)), above=(GUARD, replace(FIELDS, manager="copyhold.dev/x/third"))),
+            True,
+            id="a second guard offers nothing",
+        ),
+    ],
+)
+def test_only_an_offer_of_the_platform_lifts_the_restriction(owner, given, restricted):
+    assert is_restricted(owner, given and Decision(given, Verb.APPLY, Reason.CHANGED)) is restricted
+
+
+def over(desired, known=None, mine=None, **facts):
+    holds = (mine, TENANTS) if mine else (TENANTS,)
+    return item(desired, live(*holds), known, **{"held": (TENANTS,), "below": (TENANTS,), **facts})
+
+
+def test_the_platform_joins_local_parents_only_if_they_all_offer_the_object():
+    second = hold("second", kind="tenantresource")
+    given = over(WANT, held=(TENANTS, second, GUARD), below=(TENANTS, second), offered_by=(TENANTS.manager,))
+    assert possible_kin(given) == (GUARD,)
+    assert possible_kin(replace(given, offered_by=(TENANTS.manager, second.manager))) == given.held
+
+
+TAKER = want(creation="TakeOver")
+
+
+@pytest.mark.parametrize(
+    ("given", "expected"),
+    [
+        pytest.param(over(TAKER, record(WANT)), True, id="the policy is new"),
+        pytest.param(over(TAKER, record(TAKER, payload="old")), True, id="the manifest is new"),
+        pytest.param(over(TAKER, record(TAKER)), False, id="an upgrade"),
+        pytest.param(over(TAKER, record(TAKER, payload="")), False, id="an upgrade during a conflict"),
+        pytest.param(over(TAKER), False, id="no record"),
+        pytest.param(over(WANT, record(payload="old")), False, id="Owner"),
+        pytest.param(over(want(creation="TakeOver", protect=False), record(WANT)), False, id="no protection"),
+        pytest.param(over(TAKER, record(WANT), held=(TENANTS, GUARD)), False, id="another parent of the platform"),
+        pytest.param(item(TAKER, live(hold()), record(WANT)), False, id="no local parent"),
+    ],
+)
+def test_only_an_edit_evicts_the_local_parents_of_a_target(given, expected):
+    assert evicts(given, given.desired) is expected
+
+
+@pytest.mark.parametrize(
+    ("desired", "owner", "mine", "remedy"),
+    [
+        (WANT, OWNER, {}, "set policy.creation: TakeOver to remove them"),
+        (TAKER, OWNER, {}, "change the target's manifest to remove them"),
+        (WANT, replace(OWNER, temporary=True), {}, "remove the target from that parent"),
+        (WANT, OWNER, {"protection": "Fields"}, ""),
+        (WANT, OWNER, {"protects": False}, ""),
+    ],
+)
+def test_the_platform_names_the_local_parents_in_an_object_that_it_has_locked(desired, owner, mine, remedy):
+    locking = replace(hold(), **{"protects": True, **mine})
+    given = over(desired, record(), locking)
+    expected = remedy and f"TenantResource solar-dev/x has fields in the protected object: {remedy}"
+    assert sharing_note(given, given.live, owner).partition(", or")[0] == expected
+    assert sharing_note(given, live(locking), owner) == ""
