@@ -39,7 +39,7 @@ AREAS = {
     "charts": ("manager/render/helm/*", "*/test_charts.py", "*_helm_charts.py"),
     "render": ("manager/render/*",),
     "templates": ("*/stakater/*",),
-    "admission": ("manager/admission/*",),
+    "admission": ("manager/admission/*", "scenario/roles/*"),
     "cel": ("policy/cel/*", "contract/test_cel_*"),
     "embedded": ("contract/*", "realserver/*"),
     "deploy": ("deploy/*", "apis/*", "compatibility/*"),
