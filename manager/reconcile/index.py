@@ -1,7 +1,7 @@
 """The index of managed objects, filled by metadata watches. It needs about a hundred bytes for each object.
 
-Each object is one string: "<uid> <resourceVersion> <t or -><retention>[o][c] [=<controller UID>] [/<finalizer>...] <holding>...".
-A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>[K][P],<lineage>". Managers and finalizers are stored
+Each object is one string: "<uid> <resourceVersion> <t or -><retention>[o] [=<controller UID>] [/<finalizer>...] <holding>...".
+A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>[K][P][C],<lineage>". Managers and finalizers are stored
 as numbers, because all targets of a parent have the same ones. An object with other writers has their JSON after a tab.
 """
 
@@ -144,15 +144,15 @@ class TargetIndex:
             self._synced.discard((group, kind))
 
     def _pack(self, live: Live) -> str:
-        optional = ("o" if live.orphaned else "") + ("c" if live.has_clients else "")
-        parts = [live.uid, live.version, ("t" if live.terminating else "-") + live.retention + optional]
+        parts = [live.uid, live.version, ("t" if live.terminating else "-") + live.retention + ("o" if live.orphaned else "")]
         if live.controller:
             parts.append(f"={live.controller}")
         if live.finalizers:
             parts += [f"/{self._use_name(name)}" for name in live.finalizers]
         for hold in live.holdings:
             flags = f"{_MARKS.get(hold.mark, 'a')}{_LETTERS.get(hold.protection, '-')}{'L' if hold.lists else '-'}"
-            details = f"{hold.data_keys}{'K' if hold.keeps else ''}{'P' if hold.protects else ''},{hold.lineage}"
+            letters = f"{'K' if hold.keeps else ''}{'P' if hold.protects else ''}{'C' if hold.co_owned else ''}"
+            details = f"{hold.data_keys}{letters},{hold.lineage}"
             parts.append(f"{self._use_name(hold.manager)}{flags}{hold.fields}:{details}")
         line = " ".join(parts)
         if live.taken_from or live.writers:
@@ -181,10 +181,9 @@ class TargetIndex:
             tuple(finalizers),
             controller,
             retention=_RETENTIONS[flags[1]],
-            orphaned="o" in flags[2:],
+            orphaned=flags[2:] == "o",
             taken_from=taken_from,
             writers=writers,
-            has_clients="c" in flags[2:],
         )
 
     def _holding(self, text: str) -> Holding:
@@ -212,7 +211,7 @@ class TargetIndex:
 def _parse_holding(manager: str, text: str) -> Holding:
     fields, _, details = text[3:].rpartition(":")
     keys, _, lineage = details.partition(",")
-    count = int(keys.rstrip("KP"))
+    count = int(keys.rstrip("KPC"))
     return Holding(
         manager,
         _WORDS[text[0]],
@@ -223,6 +222,7 @@ def _parse_holding(manager: str, text: str) -> Holding:
         keeps="K" in keys,
         lineage=lineage,
         protects="P" in keys,
+        co_owned="C" in keys,
     )
 
 

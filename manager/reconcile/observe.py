@@ -196,7 +196,7 @@ async def _item(
     going = live_reader.place_is_going(target.key)
     item = Item(target.key, target, live, record, condition, held=held, namespace_terminating=going)
     item = await with_succession(plan_ctx, parent, ranked(item, parent, plan_ctx.parent_of, plan_ctx.tenancy), request.now)
-    if not held or live is None or live.held_by(parent.manager) is not None:
+    if not item.held or live is None or live.held_by(parent.manager) is not None:
         return item
     return replace(item, kin=await live_reader.is_kin(target, possible_kin(item)))
 

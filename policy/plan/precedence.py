@@ -29,9 +29,11 @@ ParentOf = Callable[[str], Parent | None]
 
 def ranked(item: Item, parent: Parent, parent_of: ParentOf, world: Tenancy) -> Item:
     """The item, with the other parents that take precedence over this one, or over which it takes precedence."""
-    others = item.live.others(parent.manager) if item.live else ()
-    if not others:
+    holdings = item.live.others(parent.manager) if item.live else ()
+    if not holdings:
         return item
+    others = [hold for hold in holdings if not _is_forged(hold, parent, parent_of(hold.parent))]
+    item = replace(item, held=tuple(hold for hold in item.held if hold in others))
 
     def titled(hold: Holding) -> Holding:
         return replace(hold, title=_title(hold, parent_of(hold.parent), parent, world))
@@ -40,6 +42,11 @@ def ranked(item: Item, parent: Parent, parent_of: ParentOf, world: Tenancy) -> I
         return replace(item, below=tuple(titled(hold) for hold in others if _is_local(hold, parent_of(hold.parent))))
     above = (hold for hold in others if _is_above(hold, item, parent, parent_of(hold.parent), world))
     return replace(item, above=tuple(map(titled, above)))
+
+
+def _is_forged(hold: Holding, parent: Parent, other: Parent | None) -> bool:
+    """Whether a user has applied the label of a parent under the field manager of another kind."""
+    return hold.parent == parent.uid or (other is not None and other.manager != hold.manager)
 
 
 @cache

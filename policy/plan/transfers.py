@@ -7,12 +7,14 @@ from apis.intent import Creation
 from apis.meta import Manifest
 from apis.reasons import Reason
 from policy.plan.decision import Decision, Item, Owner, Verb
+from policy.plan.precedence import locks
 from policy.plan.takeovers import previous_roles, takeover_note, unfinished
 from policy.ssa.entries import entries_of, own_entry
 from policy.ssa.field_sets import Fields, fields_of
 from policy.ssa.hand_over import from_parents
-from policy.ssa.overriding import evicted, overriding
-from policy.ssa.ownership import observe
+from policy.ssa.overriding import evicted, over_co_owners, over_local_parents
+from policy.ssa.ownership import Holding, observe
+from policy.ssa.payload import Desired
 from policy.ssa.predecessor import from_replication
 from policy.ssa.take_over import TakeOver
 from policy.ssa.transfer import Transfer, inherited, rendered
@@ -30,18 +32,17 @@ def may_inherit(decision: Decision, owner: Owner) -> bool:
 
 
 def _overrides(decision: Decision, owner: Owner) -> bool:
-    """Whether the update of a target may have to take fields from local parents, or from the clients of a protected object."""
+    """Whether the update of a target may have to take fields from local parents, or from co-owners of protected fields."""
     if decision.verb != Verb.APPLY or decision.remark:
         return False
-    return bool(decision.item.below) or _has_shadows(decision, owner)
+    return bool(decision.item.below) or _co_owned_holding(decision, owner) is not None
 
 
-def _has_shadows(decision: Decision, owner: Owner) -> bool:
+def _co_owned_holding(decision: Decision, owner: Owner) -> Holding | None:
+    """The parent's holding, if it has co-owners. Those of an adopted object may have been there first."""
     live = decision.item.live
-    if live is None or not live.has_clients or not decision.created:
-        return False
-    mine = live.held_by(owner.manager)
-    return mine is not None and mine.protects
+    mine = live.held_by(owner.manager) if live is not None and decision.created else None
+    return mine if mine is not None and mine.co_owned else None
 
 
 def _succeeds_replication(decision: Decision, owner: Owner) -> bool:
@@ -78,18 +79,11 @@ def after_transfer(
         after = inherited(after, heir, transfer)
         previous |= transfer.previous
 
-    desired = decision.item.desired
-    assert desired is not None  # noqa: S101 - only desired targets are applied
-    local = [hold.manager for hold in decision.item.below]
-    if local and decision.reason == Reason.TAKE_OVER:
-        after, managers = evicted(after, desired, owner.manager, local)
-        return after, previous | managers
-    if _overrides(decision, owner):
-        transfer = overriding(
-            after, desired, owner.manager, local, created=decision.created, protected=_has_shadows(decision, owner)
-        )
-        return inherited(after, heir, transfer), previous | transfer.previous
-    return after, previous
+    item = decision.item
+    if item.desired is None or not item.below or decision.reason != Reason.TAKE_OVER:
+        return after, previous
+    after, managers = evicted(after, item.desired, owner.manager, [hold.manager for hold in item.below])
+    return after, previous | managers
 
 
 def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Fields) -> Iterator[Transfer]:
@@ -107,6 +101,17 @@ def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Field
         yield from_parents(found, item.desired, item.offered_by)
     if owner.predecessor is not None and _succeeds_replication(decision, owner):
         yield from_replication(found, owner.predecessor.prefix, created=decision.created)
+    if decision.reason != Reason.TAKE_OVER and _overrides(decision, owner):
+        yield from _overriding_transfers(decision, item.desired, owner, found)
+
+
+def _overriding_transfers(decision: Decision, desired: Desired, owner: Owner, found: Manifest) -> Iterator[Transfer]:
+    item = decision.item
+    if local := [hold.manager for hold in item.below]:
+        yield over_local_parents(found, desired, owner.manager, local, created=decision.created)
+    if mine := _co_owned_holding(decision, owner):
+        parents = [hold.manager for hold in (*item.held, *item.above, *item.below)]
+        yield over_co_owners(found, desired, owner.manager, parents, locked=locks(mine, item.key))
 
 
 def _local_author(item: Item) -> str:

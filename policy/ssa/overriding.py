@@ -11,31 +11,51 @@ from policy.ssa.ownership import entry_of, field_manager
 from policy.ssa.payload import Desired
 from policy.ssa.take_over import TakeOver
 from policy.ssa.transfer import Transfer, inherited, rendered
-from policy.ssa.writers import is_parent, without_marks
+from policy.ssa.writers import REPLICAS, is_parent, without_marks
 
 
-def overriding(
-    found: Manifest, desired: Desired, holder: str, local: Collection[str], *, created: bool, protected: bool
-) -> Transfer:
-    """The transfer of the fields that an apply changes, and that a created target loses.
-
-    They pass from the `local` parents. On a `protected` target, they also pass from the other clients that own them beside the
-    parent: admission lets any user apply the present value, which would block its change and survive its removal.
-    """
-    manifest = desired.manifest
-    applied = without_marks(fields_of({"fieldsV1": entry_of(found, holder)}))
-    dropped = applied - rendered(applied, manifest) if created else frozenset()
+def over_local_parents(found: Manifest, desired: Desired, holder: str, local: Collection[str], *, created: bool) -> Transfer:
+    """The transfer from the `local` parents of the fields that an apply changes, and that a created target loses."""
+    dropped = without_marks(_dropped(found, desired, holder)) if created else frozenset()
 
     def passing(entry: Manifest) -> Fields:
-        fields = without_marks(fields_of(entry))
-        leaves = fields - with_ancestors(field[:-1] for field in fields)
-        changed = frozenset(field for field in rendered(leaves, manifest) if _value(manifest, field) != _value(found, field))
-        if _belongs_to(entry, local):
-            return changed | dropped
-        return (changed & applied) | dropped if protected and not is_parent(entry) else frozenset()
+        return _changed(found, desired, fields_of(entry)) | dropped if _belongs_to(entry, local) else frozenset()
 
-    overridden = (entry["manager"] for entry in entries_of(found) if fields_of(entry) & passing(entry))
-    return Transfer(passing, previous=frozenset(overridden))
+    return Transfer(passing, previous=frozenset(map(field_manager, local)))
+
+
+def over_co_owners(found: Manifest, desired: Desired, holder: str, parents: Collection[str], *, locked: bool) -> Transfer:
+    """The transfer from the clients that own a protected field beside the parent, apart from the other `parents`.
+
+    Admission lets any user apply the present value. That would block a change of the field, and keep it in a `locked` object
+    after its removal. The replicas stay, because that is how a workload is handed to an autoscaler.
+    """
+    fields = _changed(found, desired, _applied(found, holder))
+    if locked:
+        fields |= _dropped(found, desired, holder) - REPLICAS
+
+    def passing(entry: Manifest) -> Fields:
+        return frozenset() if _belongs_to(entry, (holder, *parents)) else fields
+
+    owners = (entry.get("manager", "") for entry in entries_of(found) if fields_of(entry) & passing(entry))
+    return Transfer(passing, previous=frozenset(owners), from_subresources=True)
+
+
+def _applied(found: Manifest, holder: str) -> Fields:
+    return fields_of({"fieldsV1": entry_of(found, holder)})
+
+
+def _dropped(found: Manifest, desired: Desired, holder: str) -> Fields:
+    """The parent's fields that the manifest lacks. That includes Copyhold's labels and annotations."""
+    applied = _applied(found, holder)
+    return applied - rendered(applied, desired.manifest)
+
+
+def _changed(found: Manifest, desired: Desired, fields: Fields) -> Fields:
+    """Those of the fields for which the manifest has another value."""
+    leaves = fields - with_ancestors(field[:-1] for field in fields)
+    manifest = desired.manifest
+    return frozenset(field for field in rendered(leaves, manifest) if _value(manifest, field) != _value(found, field))
 
 
 def _value(manifest: Manifest, field: Field) -> object:

@@ -99,6 +99,7 @@ class Holding:
     keeps: bool = False  # see `Desired.states_keep`
     lineage: str = ""  # the fingerprint of its lineage annotation
     protects: bool = False  # it has `policy.protect`, or is the instance of a strict Template
+    co_owned: bool = False  # it protects the object, and another field manager owns one of its fields too
     title: str = field(default="", compare=False)  # the parent's name in messages; only in `Item.above` and `Item.below`
 
     @property
@@ -132,7 +133,6 @@ class Live:
     orphaned: bool = False  # it has the label ORPHANED
     taken_from: str = ""  # the value of the annotation TAKEN_FROM
     writers: tuple[Writer, ...] = ()  # the other clients, if it counts as created by a parent
-    has_clients: bool = False  # a field manager that is no parent has written it
     heirs: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `heirs_in`
 
     def held_by(self, manager: str) -> Holding | None:
@@ -166,7 +166,7 @@ def summarize(manifest: Manifest) -> Live:
     metadata = manifest["metadata"]
     holdings = tuple(_holdings(metadata))
     controller = (controller_of(manifest) or {}).get("uid", "") if "ownerReferences" in metadata else ""
-    has_clients = len(metadata.get("managedFields") or ()) > len(holdings) and bool(clients(manifest))
+    has_other_entries = len(metadata.get("managedFields") or ()) > len(holdings)
     return Live(
         uid=metadata["uid"],
         version=metadata["resourceVersion"],
@@ -178,14 +178,13 @@ def summarize(manifest: Manifest) -> Live:
         generation=metadata.get("generation", 0),
         orphaned=ORPHANED in (metadata.get("labels") or ()),
         taken_from=(metadata.get("annotations") or {}).get(TAKEN_FROM, "")[: 2 * MANAGER_LENGTH],
-        writers=_writers(manifest, holdings, controller) if has_clients else (),
-        has_clients=has_clients,
+        writers=_writers(manifest, holdings, controller) if has_other_entries else (),
     )
 
 
 def _writers(manifest: Manifest, holdings: Iterable[Holding], controller: str) -> tuple[Writer, ...]:
     creators = [hold.parent for hold in holdings if hold.mark == "created" and hold.manager.startswith(MANAGER_PREFIX)]
-    if not creators:
+    if not creators or not clients(manifest):
         return ()
     return writers_of(manifest, applied_by_parents(manifest), is_child=controller in creators)
 
@@ -225,7 +224,8 @@ def controller_of(manifest: Manifest) -> Manifest | None:
 
 def _holdings(metadata: Manifest) -> Iterator[Holding]:
     labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
-    for entry in metadata.get("managedFields") or ():
+    entries = metadata.get("managedFields") or ()
+    for entry in entries:
         if not _is_apply_entry(entry):
             continue
         fields = entry.get("fieldsV1") or {}
@@ -251,9 +251,30 @@ def _holdings(metadata: Manifest) -> Iterator[Holding]:
                     protects = PROTECTED in labels and f"{TARGET_PREFIX}{uid}" in annotations
                 else:
                     protects = f"f:{STRICT}" in owned
+                co_owned = protects and len(entries) > 1 and _is_co_owned(entry, entries)
                 yield Holding(
-                    holder, labels[label], digest, protection, lists, keys, orphans, keeps, fingerprint(lineage), protects
+                    holder,
+                    labels[label],
+                    digest,
+                    protection,
+                    lists,
+                    keys,
+                    orphans,
+                    keeps,
+                    fingerprint(lineage),
+                    protects,
+                    co_owned,
                 )
+
+
+def _is_co_owned(entry: Manifest, entries: Iterable[Manifest]) -> bool:
+    return any(_overlap(entry["fieldsV1"], other.get("fieldsV1") or {}) for other in entries if other is not entry)
+
+
+def _overlap(first: Manifest, second: Manifest) -> bool:
+    """Whether two field sets have a common member."""
+    common = first.keys() & second.keys()
+    return any(not (first[key] and second[key]) or _overlap(first[key], second[key]) for key in common)
 
 
 def _holders(manager: str, labels: Manifest) -> Sequence[str]:

@@ -21,6 +21,7 @@ class Transfer:
     claims: Fields = frozenset()  # they pass whether they have an owner or not
     previous: frozenset[str] = frozenset()  # the field managers whose values the new owner may overwrite
     taken_from: str = ""  # the value for the annotation TAKEN_FROM
+    from_subresources: bool = False  # the entries of subresources pass fields too
 
 
 def rendered(fields: Fields, manifest: Manifest) -> Fields:
@@ -39,10 +40,10 @@ def inherited(found: Manifest, heir: Manifest, transfer: Transfer) -> Manifest:
     gained = transfer.claims
     own = heir | {"fieldsType": "FieldsV1"}
     for entry in entries_of(found):
-        if entry.get("subresource"):
+        if entry.get("subresource") and not transfer.from_subresources:
             entries.append(entry)
             continue
-        if all(entry.get(key) == heir[key] for key in ("manager", "operation")):
+        if not entry.get("subresource") and all(entry.get(key) == heir[key] for key in ("manager", "operation")):
             own = entry
             continue
 

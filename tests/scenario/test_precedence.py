@@ -3,6 +3,7 @@
 import pytest
 
 from apis.meta import ORIGIN_PREFIX, TAKEN_FROM, TARGET_PREFIX
+from apis.stakater.v2templateinstance import KIND as V2_INSTANCE
 from manager.admission.protection import NAME as PROTECTION
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING, ORPHAN, Edits
@@ -113,12 +114,15 @@ def test_an_identical_manifest_does_not_stop_a_change_of_the_platform(stage, it)
 
 
 @pytest.mark.essential
-def test_a_user_who_applies_the_same_values_does_not_stop_a_change_either(it):
-    platform = it.parent("platform", group(OPEN, settings(a="1")))
-    for target in (OPEN, settings(a="1")):
-        it.team.apply(it.at(target), manager="kubectl").expect(200)
+@pytest.mark.parametrize("manager", ["kubectl", V2_INSTANCE.field_manager])
+def test_a_user_who_applies_the_same_values_stops_neither_a_change_nor_a_deletion(stage, it, manager):
+    platform = it.parent("platform", group(OPEN, settings(a="1"), config_map("old")))
+    for target in (OPEN, settings(), config_map("old")):
+        live = it.live(target)
+        it.team.apply(live | {"metadata": live["metadata"] | {"managedFields": None}}, manager=manager).expect(200)
     it.edit(platform, group(CLOSED, settings(a="2")))
     assert (it.live(CLOSED)["spec"], it.live(settings())["data"]) == (CLOSED["spec"], {"a": "2"})
+    stage.gone(it.at(config_map("old")))
 
 
 @pytest.mark.essential

@@ -5,7 +5,7 @@ import pytest
 from apis.meta import LISTS_PREFIX, MANAGED, PARENT_PREFIX
 from policy.ssa.entries import UNKNOWN, entries_of, own_entry
 from policy.ssa.field_sets import fields_of, readable
-from policy.ssa.overriding import evicted, overriding
+from policy.ssa.overriding import evicted, over_co_owners, over_local_parents
 from policy.ssa.transfer import inherited
 from tests.policy.ssa.test_take_over import owned, stored, wanting, wrote
 from tests.support.build import MANAGER, OTHER, hold
@@ -22,22 +22,36 @@ def left(found, manager):
     return " ".join(sorted(path for path in paths if "copyhold" not in path))
 
 
+def shared_with(other):
+    mine = wrote(MANAGER, f".data.same .data.changed .data.dropped .spec.replicas {LABEL}", "Apply")
+    return stored(mine, other) | {"data": dict.fromkeys(("same", "changed", "dropped", "new", "own"), "1")}
+
+
 @pytest.mark.parametrize(
-    ("other", "created", "protected", "expected"),
+    ("other", "created", "expected"),
+    [(LOCAL, True, ".data.own .data.same"), (LOCAL, False, ".data.dropped .data.own .data.same"), (PLATFORM, True, ALL)],
+)
+def test_a_local_parent_loses_the_fields_that_change(other, created, expected):
+    found = shared_with(wrote(other, f"{ALL} {LABEL}", "Apply"))
+    after = inherited(found, own_entry(MANAGER, "v1"), over_local_parents(found, DESIRED, MANAGER, [LOCAL], created=created))
+    assert owned(after, other) == f"{expected} {LABEL}"
+
+
+@pytest.mark.parametrize(
+    ("other", "details", "locked", "expected"),
     [
-        pytest.param(LOCAL, True, False, ".data.own .data.same", id="a local parent"),
-        pytest.param(LOCAL, False, False, ".data.dropped .data.own .data.same", id="a local parent of an adopted object"),
-        pytest.param(PLATFORM, True, True, ALL, id="an equal parent"),
-        pytest.param("kubectl", True, True, ".data.new .data.own .data.same", id="a client of a protected object"),
-        pytest.param("kubectl", True, False, ALL, id="a client of another object"),
+        ("kubectl", {}, True, ".data.new .data.own .data.same"),
+        ("kubectl", {"subresource": "status"}, True, ".data.new .data.own .data.same"),
+        (MANAGER, {"subresource": "status"}, True, ".data.new .data.own .data.same"),
+        ("kubectl", {}, False, ".data.dropped .data.new .data.own .data.same"),
+        (PLATFORM, {}, True, ALL),
     ],
 )
-def test_only_the_fields_that_change_pass(other, created, protected, expected):
-    mine = wrote(MANAGER, f".data.same .data.changed .data.dropped {LABEL}", "Apply")
-    theirs = wrote(other, ALL if other == "kubectl" else f"{ALL} {LABEL}", "Apply")
-    found = stored(mine, theirs) | {"data": dict.fromkeys(("same", "changed", "dropped", "new", "own"), "1")}
-    transfer = overriding(found, DESIRED, MANAGER, [LOCAL], created=created, protected=protected)
-    assert left(inherited(found, own_entry(MANAGER, "v1"), transfer), other) == expected
+def test_a_client_loses_the_protected_fields_that_change(other, details, locked, expected):
+    found = shared_with(wrote(other, f"{ALL} .spec.replicas {LABEL}", "Apply", **details))
+    transfer = over_co_owners(found, DESIRED, MANAGER, [PLATFORM], locked=locked)
+    theirs = entries_of(inherited(found, own_entry(MANAGER, "v1"), transfer))[0]
+    assert left(stored(theirs), other) == f"{expected} .spec.replicas"
     assert transfer.previous == (set() if expected == ALL else {other})
 
 

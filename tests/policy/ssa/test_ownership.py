@@ -30,9 +30,7 @@ def fields_of(one: Manifest) -> str:
 def test_apply_entry_and_label_together_prove_ownership() -> None:
     mine = applied(f_data={"f:a": {}})
     seen = observe(stored(KUBECTL, mine, labels={MANAGED: "true", MARK: "created"}))
-    assert seen == Live(
-        "u1", "10", False, (Holding(MANAGER, "created", fields_of(mine)),), writers=seen.writers, has_clients=True
-    )
+    assert seen == Live("u1", "10", False, (Holding(MANAGER, "created", fields_of(mine)),), writers=seen.writers)
     assert (seen.holdings[0].parent, seen.holdings[0].house) == (ME, "copyhold.dev/globaltenantresource")
 
 
