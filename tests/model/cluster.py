@@ -5,7 +5,7 @@ from itertools import count
 
 from apis.meta import MANAGED, PAUSE_ROLLOUT, RESUME_ROLLOUT
 from tests.model.steps import POLICIES
-from tests.model.world import COPY, HOME, IMMUTABLE, NAMESPACES, REFUSED, USER, WIDE
+from tests.model.world import ADDED, COPY, ECHO, HOME, IMMUTABLE, NAMESPACES, REFUSED, USER, WIDE, field_v
 from tests.support.api import ref
 from tests.support.stage import GROUP, VERSION, config_map, group
 
@@ -20,7 +20,7 @@ GATED = {"revert": "Immediate", "stages": [{"name": "all", "selector": {}, "prom
 HEALTHY = "object.metadata.annotations.up == 'true'"
 """The `readyExpr` of the target that halts a rollout."""
 
-FURTHER_KEYS = {REFUSED: {"not a key": ""}, WIDE: {"extra": WIDE}}
+FURTHER_KEYS = {REFUSED: {"not a key": ""}, WIDE: {"extra": WIDE}, ADDED: {"extra": WIDE}}
 """What a manifest has besides `v`, by its value."""
 
 PATCHES = {"overwrite": {"v": USER}, "unset": {"v": None}, "annotate": {"note": USER}}
@@ -59,6 +59,9 @@ class Cluster:
             case ("overwrite" | "unset" | "annotate" as kind, space, name):
                 patch = {"data": _stored(name, PATCHES[kind])}
                 self.api.merge_patch(self.object(space, name), patch).expect(403 if denied else 200)
+            case ("echo", space, name):
+                data = _stored(name, {"v": world.objects[space, name].value})
+                self.api.apply(self.object(space, name) | {"data": data}, manager=ECHO).expect(200)
             case ("delete", parent):
                 self.api.delete(self.parent(parent)).expect(200, 202)
             case ("resume", parent):
@@ -141,7 +144,7 @@ class Cluster:
         if name == COPY:
             source = {"apiVersion": "v1", "kind": "Secret", "namespace": self.stage.home, "name": COPY}
             return group(namespacedItems=[source], policy=policy)
-        data = {"v": target.value} | FURTHER_KEYS.get(target.value, {})
+        data = {"v": field_v(target.value)} | FURTHER_KEYS.get(target.value, {})
         return group(config_map(name, data) | ({"immutable": True} if name == IMMUTABLE else {}), policy=policy)
 
 

@@ -7,13 +7,14 @@ from random import Random
 from tests.model.outcome import outcome
 from tests.model.plots import PLOTS, situations
 from tests.model.steps import POLICIES, RESTARTS, STEPS, parse
-from tests.model.world import COPY, IMMUTABLE, NAMESPACES, PARENTS, REFUSED, WIDE, Unclear, World, need
+from tests.model.world import ADDED, COPY, IMMUTABLE, NAMESPACES, PARENTS, PLATFORM, REFUSED, TENANTS, WIDE, Unclear, World, need
 
 BURSTS = 18
 """A history with this many bursts gets no further plot."""
 
-WEIGHTS = {"add": 4, "drop": 3, "rename": 3, "set": 2, "policy": 2, "move": 2, "join": 3, "uncordon": 2, "up": 3, "rehash": 0.3}
-"""How often a kind is drawn. The default is 1. A `move` is a `drop` and an `add`, in either order, with any value."""
+WEIGHTS = {"add": 4, "drop": 3, "rename": 3, "set": 2, "policy": 2, "join": 3, "uncordon": 2, "up": 3, "rehash": 0.3}
+WEIGHTS |= {"move": 2, "collide": 3}
+"""How often a kind is drawn. The default is 1."""
 
 ATTEMPTS = 8
 """How often the arguments of a plot or a burst are drawn before it is given up."""
@@ -63,16 +64,19 @@ def _first(draw, random, world, what):
 
 def _plot(random, world, plot):
     (p, q), (x, y), (*goals, text) = random.sample(PARENTS, 2), random.sample(PLAIN, 2), plot
-    return parse(text.format(p=p, q=q, x=x, y=y, n=random.choice(NAMESPACES[1:]), policy=_any_policy(random))), set(goals)
+    (g, h), n = random.sample(PLATFORM, 2), random.choice(NAMESPACES[1:])
+    return parse(text.format(p=p, q=q, g=g, h=h, x=x, y=y, n=n, policy=_any_policy(random))), set(goals)
 
 
 def _kinds(random):
-    known = [*(kind for kind in STEPS if kind not in RESTARTS), "move"]
+    known = [*(kind for kind in STEPS if kind not in RESTARTS), *COMPOSED]
     return random.choices(known, [WEIGHTS.get(kind, 1) for kind in known], k=random.choice((1, 2, 2, 3)))
 
 
 def _burst(random, world, kinds):
-    steps = [step for kind in kinds for step in (_move(random, world) if kind == "move" else [_step(random, world, kind)])]
+    steps = [
+        step for kind in kinds for step in (COMPOSED[kind](random, world) if kind in COMPOSED else [_step(random, world, kind)])
+    ]
     if world.claims and random.random() < 0.15:
         restart = random.choice(sorted(RESTARTS))
         steps.insert(random.randrange(len(steps)) + (restart == "restart"), (restart,))
@@ -80,6 +84,7 @@ def _burst(random, world, kinds):
 
 
 def _move(random, world):
+    """A `drop` and an `add`, in either order, with any value."""
     need(world.targets)
     (parent, name), target = random.choice(sorted(world.targets.items()))
     heir = random.choice([other for other in PARENTS if other != parent])
@@ -87,12 +92,25 @@ def _move(random, world):
     return random.sample([("drop", parent, name), ("add", heir, name, value, _policy(target.policy))], 2)
 
 
+def _collide(random, world):
+    """The tenant adds a target that the platform has, or the platform one that the tenant has."""
+    need(world.targets)
+    (parent, name), target = random.choice(sorted(world.targets.items()))
+    other, further = (random.choice(PLATFORM), "1") if parent == TENANTS else (TENANTS, ADDED)
+    return [("add", other, name, random.choice((target.value, further, "2")), _any_policy(random))]
+
+
+COMPOSED = {"move": _move, "collide": _collide}
+"""The kinds that are no steps themselves, but draw their steps from an existing target."""
+
+
 def _policy(words):
     return ",".join(sorted(words)) or "default"
 
 
 def _any_policy(random):
-    return _policy(word for word in POLICIES if random.random() < (0.4 if word == "merge" else 0.15))
+    words = {word for word in POLICIES if random.random() < {"merge": 0.4, "protect": 0.25}.get(word, 0.15)}
+    return _policy(words - {"protect"} if "fields" in words else words)
 
 
 def _step(random, world, kind):
@@ -104,7 +122,7 @@ def _step(random, world, kind):
         "target": sorted(world.spec(parent)) or PLAIN,
         "name": (*PLAIN, *PLAIN, COPY, COPY, IMMUTABLE, *unmanaged[:3] * 2),
         "plain": PLAIN,
-        "value": ("1", "1", "1", "1", "1", "2", "2", WIDE, REFUSED),
+        "value": ("1", "1", "1", "1", "1", "2", "2", WIDE, REFUSED, *([ADDED] if parent == TENANTS else [])),
         "policy": [_any_policy(random)],
         "digest": "123",
         "switch": ("on", "on", "off"),

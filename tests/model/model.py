@@ -3,7 +3,23 @@
 A rule that adds to `world.situations` has a name there. `plots.py` has a plot for each name.
 """
 
-from tests.model.world import COPY, HOME, IMMUTABLE, REFUSED, TENANTS, UNKNOWN, WIDE, Claim, Object, need
+from tests.model.world import (
+    ADDED,
+    COPY,
+    ECHO,
+    HOME,
+    IMMUTABLE,
+    PLATFORM,
+    PROTECTIONS,
+    REFUSED,
+    TENANTS,
+    UNKNOWN,
+    WIDE,
+    Claim,
+    Object,
+    field_v,
+    need,
+)
 
 
 def rendered(world, parent):
@@ -93,7 +109,7 @@ def follow_halt(world, parent):
 
 def payload(target):
     """What an apply sends. The other policies do not show on the object."""
-    return target.value, "protect" in target.policy
+    return target.value, target.policy & PROTECTIONS
 
 
 def record_orphans(world, parent):
@@ -107,50 +123,169 @@ def record_orphans(world, parent):
 def apply(world, parent, key, target):
     """Apply one target. Returns False if that fails."""
     live, holders = world.objects.get(key), world.holders(key)
-    claim, created = holders.get(parent), live is None or any(each.created for each in holders.values())
+    claim = holders.get(parent)
+    if lockers := locking(world, parent, key):
+        return apply_locked(world, key, target, lockers)
     if live and "once" in target.policy:
-        if claim:
-            world.claims[parent, key] = Claim(claim.created, target.policy, payload=claim.payload)
-        elif offering := {other for other, each in holders.items() if parent in each.heirs}:
-            need(not live.extra)
-            world.situations.add("a conditional target is taken over")
-            world.claims[parent, key] = Claim(True, target.policy)
-            world.objects[key] = live._replace(managers=live.managers | {parent} if offering & live.managers else live.managers)
+        skip(world, parent, key, target)
         return True
-    need(not live or claim or not (key[1] == IMMUTABLE or (created and target.value == REFUSED)))
-    taking = "take" in target.policy and not created
-    if target.value == REFUSED or not (claim or created or taking or "merge" in target.policy):
+
+    created = live is None or any(each.created for other, each in holders.items() if parent == TENANTS or other in PLATFORM)
+    is_offered = TENANTS in offering(world, parent, key)
+    need(not live or claim or not (key[1] == IMMUTABLE or ((created or is_offered) and target.value == REFUSED)))
+    taking = is_offered or ("take" in target.policy and not created) or evicts(world, parent, key, target)
+    if target.value == REFUSED:
         return False
-    if taking and holders.keys() - {parent}:
+    if not (claim or created or taking or "merge" in target.policy):
+        if holders.keys() == {TENANTS}:
+            world.situations.add("a tenant's object is unmanaged for the platform")
+        return False
+    if taking and holders.keys() - {parent, TENANTS}:
         need(not claim)
         world.situations.add("nothing is taken from another parent")
         return False
     if taking:
-        world.situations.add("an unmanaged object is taken over")
-        need(live.by_tool or not live.note)  # the writer of the note could count as the previous one
-        live = live._replace(managers=frozenset(), note=False, by_tool=False)
-        created = True
-    if live and key[1] == IMMUTABLE and live.value != target.value:
+        take_over(world, parent, key)
+    elif live and key[1] == IMMUTABLE and live.value != target.value:
         if "orphan" in target.policy | claim.policy:
             world.situations.add("recreate spares an Orphan target")
             return False
         world.situations.add("a target is recreated")
         world.removals.add((parent, key, True))
-        live = None
-    live = live or Object(None, frozenset())
-    rivals = live.managers - {parent} if live.value != target.value else frozenset()
-    if rivals and "force" not in target.policy:
-        need(rivals != UNKNOWN)
-        active = {other: wanted(world, other).get(key) for other in rivals if "cordoned" not in world.parents.get(other, ())}
-        if not all((one := active.get(other)) and one.value == target.value and "once" not in one.policy for other in rivals):
-            world.situations.add("a field is taken")
-            if created and not claim:
-                world.claims[parent, key] = Claim(True, target.policy)
-            return False
-        world.situations.add("parents agree on a new value")
-    extra = live.extra | {parent} if target.value == WIDE else live.extra - {parent}
-    world.objects[key] = live._replace(value=target.value, managers=live.managers - rivals | {parent}, extra=extra)
+        del world.objects[key]
+    return write(world, parent, key, target, created=created or taking)
+
+
+def offering(world, parent, key):
+    """The parents that have stopped rendering an object, and keep it until this parent has taken it over."""
+    return {other for other, claim in world.holders(key).items() if parent in claim.heirs}
+
+
+def superiors(world, parent, key):
+    """The parents of an object whose fields this parent must not overwrite. An offer ends their precedence."""
+    return (world.holders(key).keys() & PLATFORM) - offering(world, parent, key) if parent == TENANTS else set()
+
+
+def locking(world, parent, key):
+    """The claims of the superior parents that protect the whole object."""
+    claims = (world.claims[other, key] for other in superiors(world, parent, key))
+    return [claim for claim in claims if "protect" in claim.policy]
+
+
+def apply_locked(world, key, target, lockers):
+    """The tenant's parent writes nothing to an object that the platform protects as a whole. Returns False if it fails."""
+    live, claim = world.objects[key], world.claims.get((TENANTS, key))
+    need(key[1] != IMMUTABLE)  # the tenant could create the object while the platform recreates it
+    need(not offering(world, TENANTS, key))
+    if not claim:
+        world.situations.add("a tenant skips a protected object" if "once" in target.policy else "a tenant is locked out")
+        return "once" in target.policy
+
+    is_author = claim.created and not any(each.created for each in lockers)
+    is_intact = TENANTS in live.managers and (TENANTS in live.extra) == (target.value in (WIDE, ADDED))
+    is_applied = "once" in target.policy or (is_intact and claim.payload == payload(target))
+    if is_author and is_applied and claim.policy & PROTECTIONS == target.policy & PROTECTIONS:
+        world.situations.add("a tenant stays Ready on an object that it has created")
+        world.claims[TENANTS, key] = claim._replace(policy=target.policy)
+        return True
+    world.situations.add("a tenant cannot update its fields in a protected object")
+    return False
+
+
+def skip(world, parent, key, target):
+    """A false condition leaves the content as it is. The parent still accepts an offer."""
+    live, claim = world.objects[key], world.claims.get((parent, key))
+    # After a refused create, only a resync finds that the object exists.
+    need(claim or target.value != REFUSED or key not in dict(world.failed.get(parent, ())))
+    if claim:
+        world.claims[parent, key] = Claim(claim.created, target.policy, payload=claim.payload)
+    elif previous := offering(world, parent, key):
+        need(not live.extra)
+        world.situations.add("a conditional target is taken over")
+        world.claims[parent, key] = Claim(True, target.policy)
+        world.objects[key] = live._replace(managers=live.managers | {parent} if previous & live.managers else live.managers)
+
+
+def evicts(world, parent, key, target):
+    """Whether this is an edit of a platform target with TakeOver and whole-object protection, which a tenant still shares."""
+    holders = world.holders(key)
+    claim = holders.get(parent)
+    if parent == TENANTS or TENANTS not in holders or not claim or not claim.created:
+        return False
+    if not {"take", "protect"} <= target.policy or (claim.policy, claim.payload) == (target.policy, payload(target)):
+        return False
+    # The manual does not say whether the change of another policy is such an edit.
+    need(claim.payload and ("take" not in claim.policy or claim.payload[0] != target.value))
+    world.situations.add("an edit with TakeOver evicts a tenant")
+    return True
+
+
+def take_over(world, parent, key):
+    """Remove the fields of the previous writer. For the platform, that includes the fields and the claim of the tenant."""
+    live = world.objects[key]
+    evicted = world.claims.pop((TENANTS, key), None) if parent in PLATFORM else None
+    is_from_tenant = bool(evicted and evicted.created)
+    need(is_from_tenant or live.by_tool or not live.note)  # the writer of the note could count as the previous one
+    need(ECHO not in live.managers and live.extra != UNKNOWN)
+    if not evicted:
+        world.situations.add("an unmanaged object is taken over")
+    elif parent in evicted.heirs:
+        world.situations.add("a target moves from a tenant to the platform")
+        world.removals.add((TENANTS, key, False))
+    else:
+        world.situations.add("the platform takes over a tenant's object")
+    note = live.note and not live.by_tool
+    world.objects[key] = live._replace(managers=frozenset(), extra=live.extra - {TENANTS}, note=note, by_tool=False, taken=True)
+
+
+def write(world, parent, key, target, *, created):
+    """The server-side apply. Returns False if a field is taken."""
+    live, claim = world.objects.get(key, Object(None, frozenset())), world.claims.get((parent, key))
+    value, above = field_v(target.value), superiors(world, parent, key)
+    need(ECHO not in live.managers or "take" not in target.policy)
+    need(live.extra != UNKNOWN or target.value not in (WIDE, ADDED))
+    rivals = live.managers - {parent} if live.value != value else frozenset()
+    if rivals & above or not overwrites(world, parent, key, target, rivals - yielding(world, parent, key, created=created)):
+        world.situations.add("a tenant cannot overwrite the platform" if rivals & above else "a field is taken")
+        if above & world.guards(key).keys():
+            world.situations.add("a tenant in conflict adds no labels under Fields")
+        elif created and not claim:
+            world.claims[parent, key] = Claim(True, target.policy)
+        return False
+
+    extra = live.extra | {parent} if target.value in (WIDE, ADDED) else live.extra - {parent}
+    if created and {parent, TENANTS} <= live.extra and parent in PLATFORM and parent not in extra:
+        world.situations.add("the platform removes a key that a tenant has too")
+        extra -= {TENANTS}
+    if TENANTS in rivals and "force" not in target.policy:
+        world.situations.add("the platform overwrites a tenant without force")
+    if ECHO in rivals and "force" not in target.policy:
+        world.situations.add("a client with the same value blocks no change")
+    if target.value == ADDED and above & world.guards(key).keys():
+        world.situations.add("a tenant adds a key under Fields")
+    world.objects[key] = live._replace(value=value, managers=live.managers - rivals | {parent}, extra=extra)
     world.claims[parent, key] = Claim(created, target.policy, payload=payload(target))
+    return True
+
+
+def yielding(world, parent, key, *, created):
+    """The field managers that a parent overwrites without `force`. An adoption overwrites none."""
+    claim, live = world.claims.get((parent, key)), world.objects.get(key)
+    found = {TENANTS} if parent in PLATFORM and (claim or created) else set()
+    is_protecting = claim and claim.created and claim.policy & PROTECTIONS and live and parent in live.managers
+    return found | {ECHO} if is_protecting else found
+
+
+def overwrites(world, parent, key, target, rivals):
+    """Whether an apply may overwrite the value of these field managers: with `force`, or if they all render the new value."""
+    if not rivals or "force" in target.policy:
+        return True
+    need(rivals != UNKNOWN)
+    theirs = [wanted(world, other).get(key) if "cordoned" not in world.parents.get(other, ()) else None for other in rivals]
+    if not all(one and field_v(one.value) == field_v(target.value) and "once" not in one.policy for one in theirs):
+        return False
+    need(TENANTS not in rivals)  # the manual does not say whether an agreement counts at an adoption
+    world.situations.add("parents agree on a new value")
     return True
 
 
@@ -172,6 +307,7 @@ def released(world, parent, key):
 
     # In the other cases, the model knows the result only if the next parent applies at once.
     need(not any("cordoned" in world.parents[other] for other in waiters | successors.keys()))
+    need(not any(world.claims[other, key].replacements for other in waiters))
     need(world.claims[parent, key].created or all(target.policy & {"merge", "take"} for target in successors.values()))
     return rest._replace(value=None)
 
@@ -182,21 +318,30 @@ def prune(world, parent, key, *, delayed):
     managers, shared = live.managers - {parent}, len(world.holders(key)) > 1
     overdue = claim.overdue or (bool(claim.heirs) and not delayed)
     heirs = frozenset(other for other in world.parents if key in wanted(world, other) and not (other == TENANTS and overdue))
-    if "orphan" in claim.policy:
-        need(not live.extra)
+    outlasts = "orphan" in claim.policy and any(each.created for each in locking(world, parent, key))
+    if outlasts:
+        world.situations.add("a tenant orphans nothing in a protected object")
+    # An offer need not wait for the delay. That matters only between the tenant and the platform.
+    is_prompt = claim.heirs or (heirs and TENANTS in {parent, *heirs}) or "deleted" in world.parents[parent]
+    if "orphan" in claim.policy and not outlasts:
         world.situations.add("a target is orphaned")
-        world.objects[key] = live._replace(managers=managers if managers or shared or not live.value else UNKNOWN)
+        extra = UNKNOWN if live.extra == {parent} else live.extra - {parent}
+        world.objects[key] = live._replace(managers=managers if managers or shared or not live.value else UNKNOWN, extra=extra)
     elif shared or not claim.created:
         need(managers != UNKNOWN)
         world.situations.add("a shared target is released" if claim.created else "an adopted target is released")
         world.objects[key] = released(world, parent, key)
-    elif delayed and not claim.heirs and "deleted" not in world.parents[parent]:
+    elif delayed and not is_prompt:
         return
     elif heirs:
+        if TENANTS in heirs and len(heirs) > 1:
+            world.situations.add("a tenant cannot intercept a move")
+            heirs -= {TENANTS}
         world.situations.add("a target waits for its next parent")
         world.claims[parent, key] = claim._replace(heirs=heirs, overdue=overdue)
         return
     else:
+        need(not live.taken or parent in live.managers | live.extra)  # otherwise, the deletion needs a confirmation
         world.situations.add(
             "a tenant cannot delay a deletion for long" if key in wanted(world, TENANTS) else "a target is deleted"
         )

@@ -2,11 +2,15 @@
 
 import asyncio
 import json
+import threading
 from base64 import b64decode
-from collections import defaultdict
+from contextlib import asynccontextmanager
+from itertools import accumulate, pairwise
 
+from tests.model import steps
 from tests.model.model import is_immediate, waiting, wanted
-from tests.model.world import COPY, IMMUTABLE, WIDE, World
+from tests.model.tenant_rule import trespass
+from tests.model.world import COPY, IMMUTABLE, PLATFORM, TENANTS, WIDE, World, field_v
 
 
 class Observer:
@@ -18,6 +22,26 @@ class Observer:
         self.violations = []
         self.cluster = cluster
         self.created = set()  # UIDs
+        self._locks = {}  # by key
+        self._asked = [self.before]  # the specs before the burst and after each of its steps
+
+    def expect(self, burst, world):
+        """Begin a burst that must end in this world."""
+        self._asked = list(accumulate(burst, steps.after, initial=self.after))
+        self.before, self.after, self.burst = self.after, world, burst
+
+    def lock(self, key):
+        """The lock that the replicas and the other client hold while they write an object. They run in different threads."""
+        return self._locks.setdefault(key, threading.Lock())
+
+    def platform(self, key):
+        """The platform parents that render an object and have not stopped in this burst, by UID. Only their specs decide that."""
+
+        def renders(parent):
+            moments = [key in wanted(world, parent) for world in self._asked]
+            return moments[-1] and (True, False) not in pairwise(moments)
+
+        return {uid: parent for uid, parent in dict(self.cluster.parents).items() if parent in PLATFORM and renders(parent)}
 
     def wrap(self, inner):
         """Observe the requests of a controller."""
@@ -45,7 +69,6 @@ class Requests:
 
     def __init__(self, observer, inner):
         self._observer, self._inner, self._cluster = observer, inner, observer.cluster
-        self._locks = defaultdict(asyncio.Lock)  # by key
 
     def __getattr__(self, name):
         return getattr(self._inner, name)
@@ -73,25 +96,50 @@ class Requests:
         """Check and delete. A request that fails on its preconditions raises, and so does not count."""
         key, parent = self._cluster.key(namespace, name), actor and self._cluster.parents.get(actor.parent)
         objection = key and (self._forbidden(parent, key, uid) or await self._too_early(parent, key))
-        gone = await self._inner.delete(resource, namespace, name, uid=uid, actor=actor, **how)
+        async with self._observing(key, actor):
+            gone = await self._inner.delete(resource, namespace, name, uid=uid, actor=actor, **how)
         if objection:
             self._observer.violations.append(f"{parent} deleted {'/'.join(key)}, but {objection}")
         return gone
 
     async def _write(self, send, resource, namespace, name, body, **how):
-        """Each write must leave a moving target with a whole manifest. The next write waits until that is checked."""
-        key = self._cluster.key(namespace, name)
-        if not self._observer.is_moving(key):
+        """Each write must leave a moving target with a whole manifest."""
+        key = self._cluster.key(namespace, name) if resource.kind in ("ConfigMap", "Secret") else None
+        if how.get("dry_run"):
             return await send(resource, namespace, name, body, **how)
 
-        async with self._locks[key]:
+        async with self._observing(key, how.get("actor")):
             answer = await send(resource, namespace, name, body, **how)
-            live = await asyncio.to_thread(self._cluster.api.get, self._cluster.object(*key))
-        data = live.body.get("data") or {}
+            if not self._observer.is_moving(key):
+                return answer
+            data = (await self._stored(key)).get("data") or {}
         required = {"v", "extra"} if data.get("v") == WIDE else {"v"}
         if not required <= data.keys():
             self._observer.violations.append(f"a write left {'/'.join(key)} with {data}, less than the old and the new manifest")
         return answer
+
+    @asynccontextmanager
+    async def _observing(self, key, actor):
+        """Delay all other writes of an object. For the tenant's parent, compare the object before and after the request."""
+        if key is None:
+            yield
+            return
+
+        lock = self._observer.lock(key)
+        while not lock.acquire(blocking=False):  # noqa: ASYNC110 - another thread releases the lock
+            await asyncio.sleep(0.001)
+        try:
+            is_tenants = actor and self._cluster.parents.get(actor.parent) == TENANTS
+            before = await self._stored(key) if is_tenants else {}
+            yield
+            if before and (objection := trespass(before, await self._stored(key), actor.parent, self._observer.platform(key))):
+                self._observer.violations.append(f"{TENANTS} wrote {'/'.join(key)}, and {objection}")
+        finally:
+            lock.release()
+
+    async def _stored(self, key):
+        reply = await asyncio.to_thread(self._cluster.api.get, self._cluster.object(*key))
+        return reply.body if reply.expect(200, 404).status == 200 else {}
 
     def _withheld(self, parent, key, body):
         """The value of an apply, if it is new and the halt of its parent outlasts the burst."""
@@ -100,7 +148,7 @@ class Requests:
             return None
         value = b64decode(value).decode() if key[1] == COPY else value
         halts = (each.halts[parent] for each in (self._observer.before, world) if parent in each.halts)
-        return None if any((one, sent[0]) == (key, value) for halt in halts for one, sent in halt.applied) else value
+        return None if any((one, field_v(sent[0])) == (key, value) for halt in halts for one, sent in halt.applied) else value
 
     def _forbidden(self, parent, key, uid):
         world = self._observer.after

@@ -6,7 +6,7 @@ from tests.model.model import reconcile, waiting, wanted
 from tests.model.steps import RESTARTS, after
 from tests.model.world import World, need
 
-ALONE = frozenset({"halt", "resume", "revert", "ready", "rehash"})
+ALONE = frozenset({"halt", "resume", "revert", "ready", "rehash", "echo"})
 """The kinds whose result depends on what the controller has finished before. Only restarts can be in their burst."""
 
 BUDGET = 10

@@ -1,11 +1,13 @@
 """Short sequences that random steps would rarely form. The generator puts each one between random steps.
 
 `{p}` and `{q}` are two parents, `{x}` and `{y}` two names, `{n}` a namespace that can leave, and `{policy}` any policy.
+`{g}` and `{h}` are the two parents of the platform, and `c` is the parent of the tenant.
 A plot has its own names if another parent that shares the target could hide a fault.
 """
 
 from tests.model.model import is_failing, waiting, wanted
-from tests.model.world import COPY
+from tests.model.steps import POLICIES, parse
+from tests.model.world import ADDED, COPY, TENANTS
 
 PLOTS = [
     ("an adopted target is released", "create {n} {x} none + add {p} {y} 1 {policy}; add {p} {x} 1 merge; drop {p} {x}"),
@@ -60,15 +62,74 @@ PLOTS = [
     ),
     (
         "a tenant cannot delay a deletion for long",
-        "add {p} late 1 default + add c {y} 1 default; cordon c; add c late 1 default + drop {p} late; uncordon c",
+        "add {g} late 1 default + add c {y} 1 default; cordon c; add c late 1 default + drop {g} late; uncordon c",
     ),
     ("Orphan counts without an apply", "add {p} kept 1 default; cordon {p}; policy {p} kept orphan; delete {p}"),
     ("recreate spares an Orphan target", "add {p} immutable 1 orphan; set {p} immutable 2"),
     ("replaced targets need no confirmation", "add {p} {x} 1 default; rehash {p} 1; rehash {p} 2"),
-    ("parents agree on a new value", "add {p} secret 1 default + add {q} secret 1 default; source 2"),
+    ("parents agree on a new value", "add {g} secret 1 default + add {h} secret 1 default; source 2"),
     ("an unapplied generation is not Ready", "add {p} {x} 1 default; cordon {p}; add {p} {y} 1 {policy}; ready {p}"),
+    ("a client with the same value blocks no change", "add {p} echoed 1 protect; echo {n} echoed; set {p} echoed 2"),
+    # The tenant renders a name of the platform.
+    (
+        "a tenant is locked out",
+        "a tenant skips a protected object",
+        "a protected target moves to a tenant",
+        "add {g} deny 1 protect; add c deny added once; policy c deny merge,force; ready c; drop {g} deny",
+    ),
+    (
+        "a tenant cannot intercept a move",
+        "add {g} pass 1 protect + add {h} {y} 1 default; cordon {h} + add c pass 2 force; add {h} pass 1 protect;"
+        "drop {g} pass; uncordon {h}",
+    ),
+    (
+        "a tenant cannot overwrite the platform",
+        "the platform overwrites a tenant without force",
+        "the platform removes a key that a tenant has too",
+        "add {g} open wide default; add c open wide force; set c open 2; set {g} open 1",
+    ),
+    (
+        "a tenant in conflict adds no labels under Fields",
+        "a tenant adds a key under Fields",
+        "a tenant cannot update its fields in a protected object",
+        "a tenant orphans nothing in a protected object",
+        "add {g} quota 1 fields; add c quota 2 force,orphan; set c quota added; policy {g} quota protect; drop c quota",
+    ),
+    (
+        "an edit with TakeOver evicts a tenant",
+        "add {g} role 1 default; add c role added default; policy {g} role protect,take; drop c role",
+    ),
+    # The platform renders a name of the tenant.
+    (
+        "a tenant's object is unmanaged for the platform",
+        "a target moves from a tenant to the platform",
+        "add c early added default; add {g} early 2 force,protect; ready {g}; drop c early",
+    ),
+    (
+        "a tenant stays Ready on an object that it has created",
+        "the platform takes over a tenant's object",
+        "add c own added default; add {g} own 1 merge,protect; ready c; set c own 2; policy {g} own protect,take",
+    ),
+    ("a tenant's protection does not bind an administrator", "add c locked 1 protect; annotate {n} locked; remove {n} locked"),
 ]
 """Each plot has the situations that it must reach."""
+
+PLATFORM_POLICIES = ("default", "protect", "fields", "merge,protect", "force,merge,protect", "protect,take", "take")
+
+
+def collisions(policy, *, tenant_first):
+    """Histories in which the tenant renders the names of a platform parent that has this policy.
+
+    The tenant has a target for each of its own policies. These targets add a key in one history, and have another value in the
+    other. The platform then changes its values, and both parents are deleted.
+    """
+    targets = {words.replace(",", "."): words for words in ("default", *POLICIES, "force,merge")}
+    platform = " + ".join(f"add a {name} 1 {policy}" for name in targets)
+    change = " + ".join(f"set a {name} 3" for name in targets)
+    for value, ending in ((ADDED, "delete c; delete a"), ("2", "drop c once; delete a; delete c")):
+        tenant = " + ".join(f"add c {name} {value} {words}" for name, words in targets.items())
+        first, second = (tenant, platform) if tenant_first else (platform, tenant)
+        yield parse(f"leave n1 + leave n2; stop + {first}; stop + {second}; stop + {change}; {ending}")
 
 
 def situations(before, after):
@@ -81,6 +142,7 @@ def situations(before, after):
     found = {
         "a target moves": bool(moved),
         "a target moves and loses a key": any(before.objects[key].extra and not after.objects[key].extra for key in moved & kept),
+        "a protected target moves to a tenant": any(before.guards(key) and TENANTS in after.holders(key) for key in moved),
         "a copy follows its source": before.source != after.source
         and any(key[1] == COPY and before.objects[key].value != after.objects[key].value for key in kept),
         "a namespace that leaves loses a target": any(key[0] not in after.members for _, key in deleted),

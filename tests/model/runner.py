@@ -27,9 +27,9 @@ def run(api, access, history, kills=0):
         controller, objects = Settling(stage, observer.wrap, kills), {}
         controller.start()
         for at, (burst, world) in enumerate(zip(history, worlds, strict=True)):
-            observer.before, observer.after, observer.burst = observer.after, world, burst
+            observer.expect(burst, world)
             try:
-                _perform(cluster, controller, burst, observer.before, world.denied)
+                _perform(cluster, controller, observer)
                 controller.settle()
                 previous, objects = objects, cluster.objects()
                 broken = [
@@ -51,15 +51,17 @@ def run(api, access, history, kills=0):
         stage.close()
 
 
-def _perform(cluster, controller, burst, world, denied):
-    for step in burst:
+def _perform(cluster, controller, observer):
+    world = observer.before
+    for step in observer.burst:
         if step[0] in RESTARTS:
             controller.stop()
             if step[0] == "restart":
                 controller.start()
         else:
             world = after(world, step)
-            cluster.perform(step, world, denied=step in denied)
+            with observer.lock(step[1:3]):  # the key of an object, if another client writes one
+                cluster.perform(step, world, denied=step in observer.after.denied)
 
 
 def _differences(world, objects, previous):

@@ -7,7 +7,7 @@ At `;` and at the end, the controller runs until it has nothing left to do, and 
 """
 
 from tests.model.model import is_failing, payload, waiting, wanted
-from tests.model.world import COPY, IMMUTABLE, USER, Halt, Object, Target, need
+from tests.model.world import ADDED, COPY, ECHO, IMMUTABLE, PROTECTIONS, TENANTS, USER, Halt, Object, Target, need
 
 POLICIES = {
     "merge": {"creation": "Merge"},
@@ -15,6 +15,7 @@ POLICIES = {
     "orphan": {"deletion": "Orphan"},
     "force": {"force": True},
     "protect": {"protect": True},
+    "fields": {"protect": True, "protection": "Fields"},
     "once": {"condition": "object == null"},
     "immediate": {"rollout": "Immediate"},
 }
@@ -92,12 +93,13 @@ def _take(world, parent, name):
 
 def _put(world, parent, name, target, before=None):
     need((parent, name) not in world.targets and target != before and (name != COPY or target.value == "1"))
+    need(target.value != ADDED or (parent == TENANTS and name != IMMUTABLE))
     world.targets[parent, name] = target
 
 
 def _words(policy):
     words = frozenset(policy.split(",")) - {"default"}
-    need(not {"merge", "take"} <= words)
+    need(not {"merge", "take"} <= words and not words >= PROTECTIONS)
     return words
 
 
@@ -292,10 +294,16 @@ def _create(world, space, plain, content):
 
 
 def _allowed(world, kind, space, name):
-    need((space, name) in world.objects and name != IMMUTABLE)
-    if any("protect" in claim.policy for claim in world.holders((space, name)).values()):
-        world.situations.add("protection refuses a request")
-        world.denied |= {(kind, space, name)}
+    """Whether protection allows a request. The client is a cluster administrator, whom a tenant's parent does not bind."""
+    key = space, name
+    need(key in world.objects and name != IMMUTABLE)
+    for parent, claim in world.guards(key).items():
+        changes_field = kind != "annotate" and parent in world.objects[key].managers
+        if "protect" in claim.policy or kind == "remove" or changes_field:
+            world.situations.add("protection refuses a request")
+            world.denied |= {(kind, space, name)}
+    if not world.guards(key) and any(claim.policy & PROTECTIONS for claim in world.holders(key).values()):
+        world.situations.add("a tenant's protection does not bind an administrator")
     return (kind, space, name) not in world.denied
 
 
@@ -325,11 +333,21 @@ def _annotate(world, space, live):
     _write(world, "annotate", (space, live), note=True)
 
 
+@_step
+def _echo(world, space, live):
+    """Apply the value that `v` has, on an object that a parent has created and protects. Protection allows that."""
+    key = space, live
+    need(live != IMMUTABLE and any(claim.created and claim.policy & PROTECTIONS for claim in world.holders(key).values()))
+    before = world.objects[key]
+    need(before.value and ECHO not in before.managers and before.managers & world.holders(key).keys())
+    world.objects[key] = before._replace(managers=before.managers | {ECHO})
+
+
 def _set_health(world, parent, *, up):
     need(halt := world.halts.get(parent))
     key = halt.space, halt.name
     need((parent, key) in world.claims and world.objects[key].up != up)
-    need(not any("protect" in claim.policy for claim in world.holders(key).values()))
+    need(not any(claim.policy & PROTECTIONS for claim in world.holders(key).values()))
     world.objects[key] = world.objects[key]._replace(up=up)
 
 

@@ -7,6 +7,7 @@ from itertools import chain, count, islice
 import pytest
 
 from tests.model.generator import generate, quick
+from tests.model.plots import PLATFORM_POLICIES, collisions
 from tests.model.runner import run
 from tests.model.shrinking import KILLS, VARIABLE, report, shrink
 from tests.model.steps import parse
@@ -40,6 +41,8 @@ REGRESSIONS = [
     "add a x 1 default; add b x wide default; drop a x; set b x 2",
     "add a x wide default; add b x 2 default; cordon b; drop a x; restart; uncordon b",
     "create n1 x none + leave n2; add a x wide merge; add b x 2 merge; drop a x",
+    "add a x 1 protect; add c x added default",
+    "add c x added default; add a x 1 protect,take",
 ]
 """When a fault is fixed, add its histories here."""
 
@@ -67,6 +70,14 @@ def check(play, server):
 @pytest.mark.e2e
 def test_a_few_generated_histories_agree_with_the_model(check):
     check(quick())
+
+
+@pytest.mark.e2e
+@pytest.mark.soak(but="protect-platform")
+@pytest.mark.parametrize("first", ["platform", "tenant"])
+@pytest.mark.parametrize("policy", PLATFORM_POLICIES)
+def test_a_tenant_with_any_policy_yields_to_the_platform(check, policy, first):
+    check(collisions(policy, tenant_first=first == "tenant"))
 
 
 @pytest.mark.soak

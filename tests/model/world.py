@@ -7,7 +7,9 @@ PARENTS = ("a", "b", "c")
 """`a` and `b` are GlobalTenantResources. `c` is a TenantResource in HOME."""
 
 TENANTS = "c"
-"""The parent of a tenant."""
+"""The parent of a tenant. The other parents belong to the platform."""
+
+PLATFORM = ("a", "b")
 
 HOME = "home"
 """The namespace of the source. It never leaves the Tenant, and `b` excludes it."""
@@ -26,8 +28,17 @@ REFUSED = "refused"
 WIDE = "wide"
 """The value of a target whose manifest has the field `extra` too."""
 
+ADDED = "added"
+"""The value of a tenant's target that has the value 1 and the field `extra`. It does not conflict with a target of value 1."""
+
 USER = "user"
 """The field manager of another client, and the value that this client writes."""
+
+ECHO = "echo"
+"""The field manager of a client that applies the value that the object already has."""
+
+PROTECTIONS = frozenset({"protect", "fields"})
+"""The words of a policy that protect the whole object, or only the fields of the parent."""
 
 UNKNOWN = frozenset({"unknown"})
 """The field managers of an orphaned value. Kubernetes gives it none or `before-first-apply`, depending on its other fields."""
@@ -41,6 +52,11 @@ def need(condition):
     """State a precondition of a step or a rule."""
     if not condition:
         raise Unclear
+
+
+def field_v(value):
+    """The field `v` in the manifest of a target with this value."""
+    return "1" if value == ADDED else value
 
 
 class Target(NamedTuple):
@@ -60,6 +76,7 @@ class Object(NamedTuple):
     up: bool = False  # another client has set the annotation that the `readyExpr` of a halt reads
     extra: frozenset = frozenset()  # the field managers of `extra`, which exists as long as it has any
     by_tool: bool = False  # kubectl has created the object with its `note`, which a takeover therefore removes
+    taken: bool = False  # a parent has taken it over, so it may have older values than those of a manifest
 
 
 class Claim(NamedTuple):
@@ -124,6 +141,10 @@ class World:
     def holders(self, key):
         """The claims on an object, by parent."""
         return {parent: self.claims[parent, key] for parent in PARENTS if (parent, key) in self.claims}
+
+    def guards(self, key):
+        """The claims of the platform parents that protect an object, by parent."""
+        return {parent: claim for parent, claim in self.holders(key).items() if parent in PLATFORM and claim.policy & PROTECTIONS}
 
     def delete(self, key):
         """Delete an object."""
