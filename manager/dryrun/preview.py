@@ -8,7 +8,6 @@ it from managedFields, without the server's defaults.
 | `changes` | Adopt, Apply | fields that get another value; without values for a Secret, or for a parent that reads Secrets |
 | `marks` | Adopt, Apply | Copyhold's labels and annotations would change |
 | `taken` | Adopt, Apply | fields of other field managers: a Conflict, or the fields that `force` takes over |
-| `is_conflict` | Adopt, Apply | the fields in `taken` are not taken over |
 | `falls` | Release | fields that no other field manager owns |
 | `recreated` | Apply | the object would be deleted and created again (`policy.recreate`) |
 | `note` | Adopt, Apply | the next `Record.note`, if the apply inherits fields |
@@ -64,7 +63,6 @@ class Preview:
     problem: Problem | None = None
     recreated: bool = False
     note: str | None = None
-    is_conflict: bool = False
 
     def without_values(self) -> "Preview":
         """The same preview with only the paths of the changes."""
@@ -127,7 +125,7 @@ class DryRun:
                 note = None
         except Conflict as problem:
             wiped = lacks_owner(decision, problem)
-            return _simulate(decision, owner, before) if before and wiped else Preview(taken=problem.fields, is_conflict=True)
+            return _simulate(decision, owner, before) if before and wiped else Preview(taken=problem.fields)
         except Rejected as problem:
             if before is None:
                 raise
@@ -191,7 +189,7 @@ def _simulate(decision: Decision, owner: Owner, live: Manifest) -> Preview:
         return Preview(problem=problem)
     contested = _taken_fields(writing, live if decision.forces else inherited, owner)
     if conflicts := unyielding(decision, contested):
-        return Preview(taken=conflicts, is_conflict=True)
+        return Preview(taken=conflicts)
     after = without(simulate_apply(inherited, writing.body, owner.manager), desired.nulls)
     return replace(
         _compare(live, after, disputed(desired, contested)), note=predicted_note(decision, inherited) if inherits else None

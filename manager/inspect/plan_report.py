@@ -17,6 +17,7 @@ from apis.reasons import KEPT, Reason
 from manager.dryrun.preview import Preview
 from manager.reconcile.plan_context import UnitProblem
 from policy.plan.decide import Decision, Verb
+from policy.plan.precedence import unyielding
 from policy.plan.prune_budget import deletes_data
 from policy.plan.recreation import replaces_data
 from policy.plan.takeovers import takeover_note
@@ -48,7 +49,7 @@ class PlannedTarget:
     @property
     def force(self) -> bool:
         """Whether the apply would take over fields from other field managers."""
-        return self.decision.forces and not self.preview.is_conflict
+        return self.decision.forces and not unyielding(self.decision, self.preview.taken)
 
     @property
     def verb(self) -> Verb:

@@ -169,7 +169,10 @@ class Peers:
         for key, desired in found.desired.items():
             if desired.lineage.via in removals and not has_data(removals[key].item.record):
                 continue  # the other parent copies it from a target that is removed too
-            if desired.policy.condition not in idle and _can_join(desired, removals[key], kin=kin):
+            has_joined = (
+                kin and not desired.policy.condition and any(hold.parent == other.uid for hold in removals[key].item.held)
+            )
+            if desired.policy.condition not in idle and (has_joined or _can_join(desired, removals[key], kin=kin)):
                 keys.append(key)
         for key, problem in found.unknown.items():
             if key in found.unlikely and not has_data(removals[key].item.record):

@@ -378,7 +378,7 @@ def conflict_basis(desired: Desired, live: Live, offered_by: tuple[str, ...] = (
     The Conflict remains until the object, the payload, `force`, a peer or an offer changes.
     """
     peers = digest_of([*desired.peers, *offered_by]) if desired.peers or offered_by else ""
-    forcing = "force" if desired.policy.force else peers
+    forcing = "force" if desired.policy.force and not offered_by else peers
     return ConflictBasis.of(payload=desired.digest, version=live.version, forcing=forcing)
 
 

@@ -150,7 +150,8 @@ def joined_record(decision: Decision, owner: Owner, problem: Conflict, live: Liv
     record = _failed_record(replace(decision, item=replace(decision.item, live=live)), desired, owner, problem)
     mine = live.held_by(owner.manager)
     fields = mine.fields if mine else ""
-    return replace(record, account=owner.account, uid=live.uid, created=decision.created, pending=False, fields=fields)
+    joined = replace(record, account=owner.account, uid=live.uid, created=decision.created, pending=False)
+    return replace(joined, fields=fields, payload="")  # the platform may have taken what this parent had applied before
 
 
 def _settle_unwanted(decision: Decision, owner: Owner) -> Record | None:

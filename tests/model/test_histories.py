@@ -14,6 +14,9 @@ from tests.model.steps import parse
 from tests.support.seed import FIRST_SEED
 
 REGRESSIONS = [
+    "add c z added default; add a z 2 take; set a z 1",
+    "add a x 1 fields; add c x 2 force; drop a x",
+    "add c x 1 default; add a x 1 merge; set a x 2; drop a x",
     "add b y 1 protect; rename b y x 1 + add a y 1 force,once,take; leave n2",
     "add a z 1 default; policy a z once,protect; policy a z default; remove n2 z",
     "add a secret 1 default; overwrite n1 secret; drop a secret + add b secret 1 default; delete b",

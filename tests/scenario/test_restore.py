@@ -68,7 +68,8 @@ def test_a_restored_parent_takes_over_its_restored_targets(stage: Stage, parent_
         assert not [key for key in marks(live) if backup.parent["metadata"]["uid"] in key]
     stage.ready(parent)
     assert owns(stage.read(backup.secret), manager_of(parent), "data", "password")
-    refused(stage.api.delete(backup.secret), "copyhold-protection")
+    stage.grant_user(stage.name("alice"), [{"apiGroups": [""], "resources": ["secrets"], "verbs": ["delete"]}], backup.space)
+    refused(stage.api.as_user(stage.name("alice")).delete(backup.secret), "copyhold-protection")
     assert target_writes(writes_of_another_look(stage, backup.manager, parent)) == []
     stage.edit(parent, resources=backup.groups(a="2"))
     stage.ready(parent)

@@ -33,6 +33,7 @@ from manager.reconcile.planner import Proposal, propose
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.permits.roles import BINDINGS, Binding
 from policy.plan.decide import Decision, Verb
+from policy.plan.precedence import unyielding
 from policy.plan.remedies import field_taken
 
 MAX_CONCURRENT_DRY_RUNS = 16
@@ -170,7 +171,7 @@ def foreseen(decision: Decision, preview: Preview) -> Manifest:
     taken = sorted(preview.taken)
     if isinstance(problem, Forbidden):
         return row(desired.ref, "Forbidden", message=str(problem))
-    if taken and (preview.is_conflict or not desired.policy.force):
+    if taken and (not desired.policy.force or unyielding(decision, preview.taken)):
         held = "; ".join(f"{path} is owned by field manager {manager}" for path, manager in sorted(preview.taken.items()))
         remedy = field_taken(desired, preview.taken.values(), permit=False)  # the permit's failure message adds the rest
         return row(desired.ref, "Conflict", taken=taken, message=f"{held}: {remedy}")
