@@ -11,6 +11,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from tests.compatibility import surface
+from tests.compatibility.access.record import record_access
 from tests.compatibility.changes.record import record_changes
 from tests.compatibility.features.record import record_features
 from tests.compatibility.generated.record import record_generated
@@ -48,6 +49,7 @@ def main(version: str) -> None:
         record_data(folder / "data.tar.xz")
         record_features(folder / "features.tar.xz")
         record_changes(folder / "changes.tar.xz")
+        record_access(folder / "access.tar.xz")
         record_generated(folder / "generated.tar.xz")
         shutil.copytree(folder, target)
 

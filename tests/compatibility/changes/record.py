@@ -20,7 +20,8 @@ def parent(name: str) -> Manifest:
     return ref(VERSION, "GlobalTenantResource", name)
 
 
-def _create(api: Api, name: str, resources: list[Manifest], **spec: object) -> None:
+def create_parent(api: Api, name: str, resources: list[Manifest], **spec: object) -> None:
+    """Create a GlobalTenantResource with the platform's ServiceAccount."""
     account = {"name": "runner", "namespace": "platform"}
     api.create(parent(name) | {"spec": {"serviceAccount": account, "resources": resources, **spec}}).expect(201)
 
@@ -31,7 +32,9 @@ def _stages(api: Api) -> None:
         {"name": "first", "selector": {"matchLabels": {"kubernetes.io/metadata.name": "solar-prod"}}},
         {"name": "second", "selector": {"matchLabels": {"kubernetes.io/metadata.name": NAMESPACE}}, "promotion": "Manual"},
     ]
-    _create(api, "staged", [group(config_map("staged", {"v": "1"}), config_map("retired", {"v": "1"}))], rollout={"batchSize": 1})
+    create_parent(
+        api, "staged", [group(config_map("staged", {"v": "1"}), config_map("retired", {"v": "1"}))], rollout={"batchSize": 1}
+    )
     eventually(partial(is_ready, api, parent("staged")))
     change(api, parent("staged"), "2", stages=stages)
     wait_for(api, parent("staged"), waitingFor="Promotion", nextStage="second")
@@ -48,12 +51,12 @@ def _removals(api: Api, form: str) -> None:
     def status(name: str) -> Manifest:
         return dict(api.get(parent(name)).expect(200).body["status"])
 
-    _create(api, form, [others, old, moved])
+    create_parent(api, form, [others, old, moved])
     eventually(partial(is_ready, api, parent(form)), timeout=60)
     api.merge_patch(parent(form), {"spec": {"resources": [others, new, moved]}}).expect(200)
     eventually(lambda: status(form)["observedGeneration"] == 2)
 
-    _create(api, f"{form}-heir", [moved], cordoned=True)
+    create_parent(api, f"{form}-heir", [moved], cordoned=True)
     eventually(lambda: status(f"{form}-heir")["conditions"])
     api.merge_patch(parent(form), {"spec": {"resources": [others, new]}}).expect(200)
     eventually(lambda: status(form)["heirs"])
