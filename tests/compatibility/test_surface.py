@@ -63,6 +63,9 @@ def test_everything_that_a_release_offered_is_still_offered(recording: Path) -> 
         ("0.3.0/surface.txt", 1912),
         ("0.3.0/vocabulary.txt", 367),
         ("0.3.0/json.txt", 777),
+        ("0.4.0/surface.txt", 2186),
+        ("0.4.0/vocabulary.txt", 397),
+        ("0.4.0/json.txt", 820),
     ],
 )
 def test_released_list_cannot_be_shortened(file: str, lines: int) -> None:
