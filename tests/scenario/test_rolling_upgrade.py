@@ -12,8 +12,12 @@ from tests.support.process import Place, Replica
 
 pytestmark = pytest.mark.soak
 
+OUTDATED = ["9dc2ae4", "7e1067e", "8806eb9"]
+"""Releases 0.1.0 to 0.3.0, which replace generated passwords when they gain a shard."""
+LATER = ["5d52c2d6"]
 
-@pytest.fixture(params=["9dc2ae4", "7e1067e", "8806eb9"])
+
+@pytest.fixture
 def release(request: pytest.FixtureRequest, place: Place, tmp_path: Path) -> Iterator[Path]:
     """The checkout of a release. No replica runs before or after the test."""
     words = ["git", "archive", request.param, "apis", "policy", "manager", "deploy"]
@@ -39,6 +43,23 @@ def gains(*replicas: Replica) -> int:
     return sum(len(replica.lines("lease gained")) for replica in replicas)
 
 
+@pytest.mark.parametrize("release", LATER, indirect=True)
+def test_old_and_new_replicas_share_the_shards(place: Place, release: Path) -> None:
+    old = started(place, release)
+    place.settled(old)
+
+    new = started(place)
+    place.settled(old, new)
+    old.terminate()
+    place.settled(new)
+
+    rolled_back = started(place, release)
+    place.settled(new, rolled_back)
+    new.terminate()
+    place.settled(rolled_back)
+
+
+@pytest.mark.parametrize("release", OUTDATED, indirect=True)
 def test_an_old_replica_gains_no_shard_while_a_new_one_runs(place: Place, release: Path) -> None:
     old = [started(place, release), started(place, release)]
     place.settled(*old)

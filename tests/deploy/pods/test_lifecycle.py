@@ -24,7 +24,7 @@ from tests.support.required_programs import found
 
 pytestmark = pytest.mark.soak
 
-RELEASED = {"0.2.0": "7e1067e", "0.3.0": "8806eb9"}
+RELEASED = {"0.2.0": "7e1067e", "0.3.0": "8806eb9", "0.4.0": "5d52c2d6"}
 """The commit of each release."""
 
 
