@@ -20,6 +20,11 @@ class ConflictBasis(str):
         """The basis for a payload digest, a resourceVersion, and the setting that could override the conflict."""
         return cls(f"{payload}:{version}:{forcing}")
 
+    @property
+    def payload(self) -> str:
+        """The digest of the payload that had the conflict."""
+        return self.partition(":")[0]
+
 
 class RemovalDigest(str):
     """The value of the annotation `copyhold.dev/confirm-prune` that confirms the removal of the target."""

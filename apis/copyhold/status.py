@@ -146,7 +146,8 @@ class ProcessedItem(Ruled):
     original: bool | None = None
     """True if the policy is `creation: TakeOver`, and there was no object to take over."""
     note: str | None = None
-    """What a takeover has left: the content of other field managers, or a Helm release."""
+    """What a takeover has left: the content of other field managers, or a Helm release. Or the tenants' parents that have
+    fields in a protected target."""
     people: str | None = None
     """Digests of the users and groups that the parent has applied to a binding."""
     payload: str | None = None

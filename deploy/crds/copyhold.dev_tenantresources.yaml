@@ -1114,7 +1114,8 @@ spec:
                       description: 'True if the policy is `creation: TakeOver`, and there was no object to take over.'
                       type: boolean
                     note:
-                      description: 'What a takeover has left: the content of other field managers, or a Helm release.'
+                      description: 'What a takeover has left: the content of other field managers, or a Helm release. Or the
+                        tenants'' parents that have fields in a protected target.'
                       type: string
                     people:
                       description: Digests of the users and groups that the parent has applied to a binding.

@@ -42,7 +42,7 @@ async def inherit(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     check_unchanged(decision, found)
     if not decision.remark:
         await planned.dry_run()
-    return await patch(cluster, owner, decision, operations) or decision
+    return await patch(cluster, owner, replace(decision, has_inherited=True), operations) or decision
 
 
 async def planned_dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:

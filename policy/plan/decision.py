@@ -118,6 +118,7 @@ class Decision:
     former: str = ""  # the UID of the parent whose managedFields entry must be rebuilt first: this one, or its predecessor
     labels_orphan: bool = False  # the object gets a label that protects it from another parent, and keeps its container
     former_owners: frozenset[str] = frozenset()  # the UIDs of the owner references that an orphan loses
+    has_inherited: bool = False  # fields have just passed to the parent, and their previous owner may claim them again
     skips_wave: bool = False  # its item has left, or may have withdrawn access
 
     @property

@@ -16,6 +16,8 @@ from apis.intent import Creation, Protection
 from apis.kind import EVERY, Parent, parents
 from apis.meta import Key
 from apis.reasons import Reason
+from apis.record import Record
+from apis.seen import ConflictBasis
 from policy.kube.contents import has_data
 from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.failures import some
@@ -174,7 +176,25 @@ def evicts(item: Item, desired: Desired) -> bool:
         return False
     if policy.creation is not Creation.TAKE_OVER or not policy.protect or policy.protection is Protection.FIELDS:
         return False
-    return record.policy.creation is not Creation.TAKE_OVER or record.payload not in ("", desired.digest)
+    return record.policy.creation is not Creation.TAKE_OVER or (_conflicting_payload(record) or record.payload) not in (
+        "",
+        desired.digest,
+    )
+
+
+def overridden(item: Item, owner: Owner) -> list[str]:
+    """The local parents whose values an update overwrites.
+
+    A conflict that is already reported waits for an edit, so that an upgrade alone overwrites nothing. A permit has no edit.
+    """
+    is_reported = (
+        item.desired is not None and item.record is not None and _conflicting_payload(item.record) == item.desired.digest
+    )
+    return [] if is_reported and not owner.temporary else [hold.manager for hold in item.below]
+
+
+def _conflicting_payload(record: Record) -> str:
+    return ConflictBasis(record.seen).payload if record.reason == Reason.FIELD_TAKEN else ""
 
 
 def sharing_note(item: Item, live: Live | None, owner: Owner) -> str:

@@ -7,7 +7,7 @@ from apis.intent import Creation
 from apis.meta import Manifest
 from apis.reasons import Reason
 from policy.plan.decision import Decision, Item, Owner, Verb
-from policy.plan.precedence import locks
+from policy.plan.precedence import locks, overridden
 from policy.plan.takeovers import previous_roles, takeover_note, unfinished
 from policy.ssa.entries import entries_of, own_entry
 from policy.ssa.field_sets import Fields, fields_of
@@ -107,7 +107,7 @@ def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Field
 
 def _overriding_transfers(decision: Decision, desired: Desired, owner: Owner, found: Manifest) -> Iterator[Transfer]:
     item = decision.item
-    if local := [hold.manager for hold in item.below]:
+    if local := overridden(item, owner):
         yield over_local_parents(found, desired, owner.manager, local, created=decision.created)
     if mine := _co_owned_holding(decision, owner):
         parents = [hold.manager for hold in (*item.held, *item.above, *item.below)]

@@ -8,7 +8,16 @@ from apis.kind import Parent
 from apis.reasons import Reason
 from apis.stakater.v2templateinstance import KIND as V2_INSTANCE
 from policy.plan.decide import Decision, Verb, decide
-from policy.plan.precedence import evicts, is_restricted, possible_kin, ranked, sharing_note, unless_outlasting, unyielding
+from policy.plan.precedence import (
+    evicts,
+    is_restricted,
+    overridden,
+    possible_kin,
+    ranked,
+    sharing_note,
+    unless_outlasting,
+    unyielding,
+)
 from policy.ssa.origin import Origin
 from policy.tenancy import Tenancy
 from tests.support.build import ME, OTHER, OWNER, hold, item, live, parent, record, want
@@ -162,6 +171,23 @@ def test_the_platform_joins_local_parents_only_if_they_all_offer_the_object():
 TAKER = want(creation="TakeOver")
 
 
+def conflicting(payload):
+    return record(TAKER, payload="", reason=Reason.FIELD_TAKEN, seen=f"{payload}:10:")
+
+
+@pytest.mark.parametrize(
+    ("known", "temporary", "overrides"),
+    [
+        (record(TAKER), False, True),
+        (conflicting("old"), False, True),
+        (conflicting(TAKER.digest), False, False),
+        (conflicting(TAKER.digest), True, True),
+    ],
+)
+def test_a_reported_conflict_waits_for_an_edit(known, temporary, overrides):
+    assert overridden(over(TAKER, known), replace(OWNER, temporary=temporary)) == [TENANTS.manager] * overrides
+
+
 @pytest.mark.parametrize(
     ("given", "expected"),
     [
@@ -169,6 +195,8 @@ TAKER = want(creation="TakeOver")
         pytest.param(over(TAKER, record(TAKER, payload="old")), True, id="the manifest is new"),
         pytest.param(over(TAKER, record(TAKER)), False, id="an upgrade"),
         pytest.param(over(TAKER, record(TAKER, payload="")), False, id="an upgrade during a conflict"),
+        pytest.param(over(TAKER, conflicting(TAKER.digest)), False, id="a reported conflict"),
+        pytest.param(over(TAKER, conflicting("old")), True, id="an edit during a conflict"),
         pytest.param(over(TAKER), False, id="no record"),
         pytest.param(over(WANT, record(payload="old")), False, id="Owner"),
         pytest.param(over(want(creation="TakeOver", protect=False), record(WANT)), False, id="no protection"),
