@@ -182,6 +182,17 @@ def evicts(item: Item, desired: Desired) -> bool:
     )
 
 
+def was_displaced(item: Item, live: Live) -> bool:
+    """Whether a local parent has created its own object in place of a protected target.
+
+    A tenant can have that target deleted with an owner reference, and its parent may then be the first to create it again.
+    """
+    record = item.record
+    if not item.below or item.staying or record is None or has_data(record):
+        return False
+    return record.created and record.policy.protect and record.uid not in ("", live.uid)
+
+
 def overridden(item: Item, owner: Owner) -> list[str]:
     """The local parents whose values an update overwrites.
 

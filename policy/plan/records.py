@@ -10,7 +10,7 @@ from apis.reasons import KEPT, Reason
 from apis.record import MESSAGE_LIMIT, SHARED, Record
 from policy.kube.conditions import cut
 from policy.kube.timestamps import format_time
-from policy.plan.decide import OLD_KEYS, TRIED, Decision, Owner, Verb, conflict_basis, spares_keys
+from policy.plan.decide import OLD_KEYS, TRIED, Decision, Item, Owner, Verb, conflict_basis, spares_keys
 from policy.plan.precedence import sharing_note
 from policy.plan.remedies import field_taken
 from policy.plan.subjects import recorded_people
@@ -140,7 +140,8 @@ def _is_original(decision: Decision, desired: Desired, live: Live | None) -> boo
 def _note(decision: Decision, owner: Owner, live: Live | None) -> str:
     if decision.item.below and (note := sharing_note(decision.item, live, owner)):
         return _cut(note)
-    return takeover_note(decision.item, live) if decision.created and owner.traits.has_groups else ""
+    may_have_taken = decision.created and owner.traits.has_groups and not decision.item.above
+    return takeover_note(decision.item, live) if may_have_taken else ""
 
 
 def joined_record(decision: Decision, owner: Owner, problem: Conflict, live: Live) -> Record:
@@ -274,7 +275,8 @@ def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: 
         seen=conflict_basis(desired, live, decision.item.offered_by) if problem.reason in TRIED and live is not None else "",
         ok=False,
         reason=problem.reason if refused else Reason.STALE,
-        message=_cut(_failure_message(problem, desired, owner)),
+        message=_cut(_failure_message(problem, decision.item, desired, owner)),
+        note=record.note if live is not None else "",
     )
 
 
@@ -287,15 +289,16 @@ def _may_have_landed(problem: Problem) -> bool:
     return bool(getattr(problem, "maybe_done", False))
 
 
-def _failure_message(problem: Problem, desired: Desired, owner: Owner) -> str:
+def _failure_message(problem: Problem, item: Item, desired: Desired, owner: Owner) -> str:
     if isinstance(problem, Gone) and problem.what == "namespace":
         return f"{problem}: create the namespace, or correct the target's metadata.namespace"
-    return _conflict_message(problem, desired, owner) if isinstance(problem, Conflict) else str(problem)
+    return _conflict_message(problem, item, desired, owner) if isinstance(problem, Conflict) else str(problem)
 
 
-def _conflict_message(problem: Conflict, desired: Desired, owner: Owner) -> str:
+def _conflict_message(problem: Conflict, item: Item, desired: Desired, owner: Owner) -> str:
     held = "; ".join(f"{field} is owned by field manager {manager!r}" for field, manager in sorted(problem.fields.items()))
-    return f"{held}: {field_taken(desired, problem.fields.values(), permit=owner.temporary)}"
+    local = [hold.manager for hold in item.below]
+    return f"{held}: {field_taken(desired, problem.fields.values(), permit=owner.temporary, local=local)}"
 
 
 def _cut(message: str) -> str:

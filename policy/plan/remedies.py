@@ -47,10 +47,13 @@ def of_tenant(titles: Sequence[str], *, may_take: bool) -> str:
     return f"{some(titles)} manages the object: {take}{ADOPT}, or {RENAME}"
 
 
-def field_taken(desired: Desired, managers: Collection[str], *, permit: bool) -> str:
-    """The remedy for fields that these field managers own. Against another parent, `force` would only move the conflict."""
+def field_taken(desired: Desired, managers: Collection[str], *, permit: bool, local: Collection[str] = ()) -> str:
+    """The remedy for fields that these field managers own. `force` helps against a parent only if that one is `local`."""
     force = "set policy.force: true to overwrite it"
-    if any(manager.startswith(f"{GROUP}/") for manager in managers):
+    parents = {manager for manager in managers if manager.startswith(f"{GROUP}/")}
+    if parents and desired.policy.merge_lists:
+        remedy = "set the same value in both parents, or remove the field from one; a merged list needs policy.mergeLists in both"
+    elif parents.difference(local):
         remedy = "set the same value in both parents, or remove the field from one"
     elif desired.is_in_cycle:
         remedy = "delete the field from the object, or merge in one direction only: policy.force undoes no edit in a cycle"

@@ -5,7 +5,7 @@ from functools import reduce
 
 from apis.meta import Manifest
 from policy.ssa.entries import entries_of, is_own, keeper, own_entry, part_of
-from policy.ssa.field_sets import Field, Fields, fields_of, named, with_ancestors
+from policy.ssa.field_sets import Field, Fields, fields_of, named, with_ancestors, within
 from policy.ssa.merge_lists import merged_paths
 from policy.ssa.ownership import entry_of, field_manager
 from policy.ssa.payload import Desired
@@ -52,10 +52,17 @@ def _dropped(found: Manifest, desired: Desired, holder: str) -> Fields:
 
 
 def _changed(found: Manifest, desired: Desired, fields: Fields) -> Fields:
-    """Those of the fields for which the manifest has another value."""
-    leaves = fields - with_ancestors(field[:-1] for field in fields)
+    """Those of the fields that the manifest replaces with another value. A merged list keeps its other entries instead."""
     manifest = desired.manifest
-    return frozenset(field for field in rendered(leaves, manifest) if _value(manifest, field) != _value(found, field))
+    containers = with_ancestors(field[:-1] for field in fields)
+    merged = named(*desired.policy.merge_lists)
+
+    def is_replaced(field: Field) -> bool:
+        wanted = _value(manifest, field)
+        is_entered = field in containers and isinstance(wanted, dict | list)
+        return not is_entered and wanted != _value(found, field)
+
+    return within(fields, filter(is_replaced, rendered(with_ancestors(fields), manifest) - merged))
 
 
 def _value(manifest: Manifest, field: Field) -> object:

@@ -82,6 +82,29 @@ def test_the_platform_reports_the_object_of_a_tenant_and_takes_it_over_on_reques
     assert it.live(CLOSED) == live
 
 
+def test_a_tenant_resource_that_creates_a_deleted_target_first_does_not_keep_it(stage, it):
+    platform = it.parent("platform", group(CLOSED))
+    stage.edit(platform, cordoned=True)
+    stage.ready(platform)
+    local = it.local(group(OPEN), ready="False")
+    collector = stage.api.as_user("system:kube-controller-manager", groups=["system:masters"])
+    collector.delete(it.at(CLOSED)).expect(200)
+    stage.ready(local)
+
+    it.edit(platform, group(CLOSED), cordoned=False)
+    it.reports(local, OPEN, "Protected")
+    assert it.live(CLOSED)["spec"] == CLOSED["spec"]
+
+
+def test_the_platform_needs_force_to_adopt_a_field_of_a_tenant(stage, it):
+    local = it.local(group(settings(a="team")))
+    platform = it.parent("platform", group(settings(a="1"), policy=MERGE | FIELDS), ready="False")
+    assert "set policy.force: true to overwrite it" in stage.ready(platform, "False")["message"]
+    it.edit(platform, group(settings(a="1"), policy=MERGE | FIELDS | {"force": True}))
+    it.reports(local, settings(), "FieldTaken")
+    assert it.live(settings())["data"] == {"a": "1"}
+
+
 def test_a_takeover_keeps_the_fields_that_a_claim_cannot_lose(stage, it):
     spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     claim = ref("v1", "PersistentVolumeClaim", "data") | {"spec": spec}

@@ -168,6 +168,20 @@ def test_the_platform_joins_local_parents_only_if_they_all_offer_the_object():
     assert possible_kin(replace(given, offered_by=(TENANTS.manager, second.manager))) == given.held
 
 
+@pytest.mark.parametrize(
+    ("known", "reason"),
+    [
+        pytest.param(record(uid="deleted"), Reason.TAKE_OVER, id="a protected target"),
+        pytest.param(record(want(protect=False), uid="deleted"), Reason.FOREIGN, id="the tenant could have replaced it"),
+        pytest.param(record(uid="deleted", created=False), Reason.FOREIGN, id="an adopted target"),
+        pytest.param(record(uid="deleted", generated=True), Reason.FOREIGN, id="the tenant's data stays its own"),
+        pytest.param(record(uid=""), Reason.FOREIGN, id="a target that never existed"),
+    ],
+)
+def test_the_platform_takes_an_object_that_has_displaced_its_target(known, reason):
+    assert decide(over(WANT, known), OWNER).reason == reason
+
+
 TAKER = want(creation="TakeOver")
 
 

@@ -55,6 +55,23 @@ def test_a_client_loses_the_protected_fields_that_change(other, details, locked,
     assert transfer.previous == (set() if expected == ALL else {other})
 
 
+@pytest.mark.parametrize(
+    ("desired", "expected"),
+    [
+        pytest.param(wanting(spec={"mode": "fixed"}), ".secrets .spec.own", id="a value replaces a map"),
+        pytest.param(wanting(spec={"mode": {"b": "1"}}), ".secrets .spec.mode.a .spec.own", id="a map gets a key"),
+        pytest.param(wanting(secrets=[{}]), ".spec.mode.a .spec.own", id="a whole list"),
+        pytest.param(
+            wanting(policy={"merge_lists": (".secrets",)}, secrets=[{}]), ".secrets .spec.mode.a .spec.own", id="a merged list"
+        ),
+    ],
+)
+def test_a_local_parent_loses_only_what_the_manifest_replaces(desired, expected):
+    found = stored(wrote(LOCAL, ".spec.mode.a .spec.own .secrets", "Apply")) | {"spec": {"mode": {"a": "1"}, "own": "1"}}
+    after = inherited(found, own_entry(MANAGER, "v1"), over_local_parents(found, desired, MANAGER, [LOCAL], created=True))
+    assert owned(after, LOCAL) == expected
+
+
 def test_an_evicted_parent_leaves_no_entry_and_no_co_owner():
     label = f".metadata.labels[{PARENT_PREFIX}{OTHER}]"
     entries = [
