@@ -195,7 +195,8 @@ async def _item(
     held = live_reader.held(live, parent.manager)
     going = live_reader.place_is_going(target.key)
     item = Item(target.key, target, live, record, condition, held=held, namespace_terminating=going)
-    item = await with_succession(plan_ctx, parent, ranked(item, parent, plan_ctx.parent_of, plan_ctx.tenancy), request.now)
+    item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
+    item = await with_succession(plan_ctx, parent, item, request.now)
     if not item.held or live is None or live.held_by(parent.manager) is not None:
         return item
     return replace(item, kin=await live_reader.is_kin(target, possible_kin(item)))
@@ -216,4 +217,4 @@ async def _unrendered_item(
     held = live_reader.held(live, parent.manager)
     going = live_reader.place_is_going(record.key)
     item = Item(record.key, None, live, record, unit_problem or True, known=known, held=held, namespace_terminating=going)
-    return ranked(item, parent, plan_ctx.parent_of, plan_ctx.tenancy)
+    return ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)

@@ -5,16 +5,17 @@
 | platform | none | the local parents |
 | local | the platform; a strict Template; a permit that has created the object; the protecting parents of another Tenant | none |
 
-The other local parents of a team are its equals, and so are two local permits, because one may continue the other.
+The other local parents of a team are its equals. So is a local permit that has the same ServiceAccount, which protection exempts.
+Two local permits are equals too, because one may continue the other.
 """
 
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import cache
 
-from apis.intent import Creation, Protection
+from apis.intent import Creation, Identity, Protection
 from apis.kind import EVERY, Parent, parents
-from apis.meta import Key
+from apis.meta import Key, text_at
 from apis.reasons import Reason
 from apis.record import Record
 from apis.seen import ConflictBasis
@@ -29,7 +30,7 @@ from policy.tenancy import Tenancy
 ParentOf = Callable[[str], Parent | None]
 
 
-def ranked(item: Item, parent: Parent, parent_of: ParentOf, world: Tenancy) -> Item:
+def ranked(item: Item, parent: Parent, account: Identity, parent_of: ParentOf, world: Tenancy) -> Item:
     """The item, with the other parents that take precedence over this one, or over which it takes precedence."""
     holdings = item.live.others(parent.manager) if item.live else ()
     if not holdings:
@@ -42,7 +43,8 @@ def ranked(item: Item, parent: Parent, parent_of: ParentOf, world: Tenancy) -> I
 
     if not parent.is_local:
         return replace(item, below=tuple(titled(hold) for hold in others if _is_local(hold, parent_of(hold.parent))))
-    above = (hold for hold in others if _is_above(hold, item, parent, parent_of(hold.parent), world))
+    rivals = (hold for hold in others if not _is_local_permit_of(account, parent_of(hold.parent)))
+    above = (hold for hold in rivals if _is_above(hold, item, parent, parent_of(hold.parent), world))
     return replace(item, above=tuple(map(titled, above)))
 
 
@@ -60,6 +62,12 @@ def _local_houses() -> frozenset[str]:
 
 def _is_local(hold: Holding, other: Parent | None) -> bool:
     return hold.house in _local_houses() if other is None else other.is_local
+
+
+def _is_local_permit_of(account: Identity, other: Parent | None) -> bool:
+    if other is None or not (other.is_local and other.traits.temporary):
+        return False
+    return account == Identity(*(text_at(other.status, "request", "impersonation", field) for field in ("namespace", "name")))
 
 
 def _is_above(hold: Holding, item: Item, parent: Parent, other: Parent | None, world: Tenancy) -> bool:

@@ -22,6 +22,8 @@ class Site:
         self.tenant = stage.tenant(team=stage.mark)
         self.other = stage.namespace("prod", self.tenant)
         self.space = stage.namespace("dev", self.tenant)
+        stage.grant_user(stage.name("alice"), [{"apiGroups": [""], "resources": ["secrets"], "verbs": ["patch"]}])
+        self.user = stage.api.as_user(stage.name("alice"))
         self.manager = stage.manager()
         self.parent = self.create_parent(kind)
         targets = ref("v1", "Secret", "db", self.space), config_map("settings", {}, self.space)
@@ -58,7 +60,7 @@ class Site:
         assert live["data"] == self.secret["data"]
         assert hold_of(live, self.parent) == "created"
         assert len(marks(live)) == len(marks(self.secret))
-        refused(stage.api.merge_patch(live, {"stringData": {"password": "other"}}), PROTECTION)
+        refused(self.user.merge_patch(live, {"stringData": {"password": "other"}}), PROTECTION)
 
 
 @pytest.mark.e2e

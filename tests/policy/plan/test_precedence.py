@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from apis.intent import Identity
 from apis.kind import Parent
 from apis.reasons import Reason
 from apis.stakater.v2templateinstance import KIND as V2_INSTANCE
@@ -25,6 +26,7 @@ from tests.support.build import ME, OTHER, OWNER, hold, item, live, parent, reco
 WANT = want()
 LOCAL = replace(OWNER, local=True)
 WORLD = Tenancy({}, {}, {"solar-dev": "solar", "solar-prod": "solar", "wind-dev": "wind"})
+RUNNER = {"request": {"impersonation": {"namespace": "solar-dev", "name": "runner"}}}
 
 
 def made(word, uid, namespace="solar-dev"):
@@ -32,16 +34,16 @@ def made(word, uid, namespace="solar-dev"):
         return Parent(V2_INSTANCE, {"metadata": {"name": "x", "namespace": namespace, "uid": uid}})
     if word.endswith("permit"):
         kind = "GlobalResourcePermitTemplate" if word == "global permit" else "ResourcePermitTemplate"
-        return parent("x", kind="ResourcePermit", namespace=namespace, uid=uid, spec={"template": {"kind": kind}})
+        return parent("x", kind="ResourcePermit", namespace=namespace, uid=uid, spec={"template": {"kind": kind}}, status=RUNNER)
     return parent("x", uid=uid) if word == "global" else parent("x", kind="TenantResource", namespace=namespace, uid=uid)
 
 
-def rank(me, other, *, home="solar-dev", exists=True, **holding):
+def rank(me, other, *, home="solar-dev", account="default", exists=True, **holding):
     """The other parent is `above` or `below`, with its title."""
     theirs = made(other, OTHER)
     held = replace(hold(), manager=theirs.manager, **{"protects": True, **holding})
     given = item(WANT, live(held), held=(held,) if exists else ())
-    found = ranked(given, made(me, ME, home), lambda _uid: theirs if exists else None, WORLD)
+    found = ranked(given, made(me, ME, home), Identity(home, account), lambda _uid: theirs if exists else None, WORLD)
     return "".join(f"{side}: {each.title}" for side in ("above", "below") for each in getattr(found, side))
 
 
@@ -59,6 +61,9 @@ def rank(me, other, *, home="solar-dev", exists=True, **holding):
         ("local", "instance", {"exists": False}, ""),
         ("local", "local permit", {}, "above: ResourcePermit solar-dev/x"),
         ("local", "local permit", {"mark": "adopted"}, ""),
+        ("local", "local permit", {"account": "runner"}, ""),
+        ("local", "local permit", {"account": "runner", "home": "solar-prod"}, "above: ResourcePermit solar-dev/x"),
+        ("local", "global permit", {"account": "runner"}, "above: ResourcePermit solar-dev/x"),
         ("local permit", "local permit", {}, ""),
         ("local permit", "global permit", {"mark": "adopted"}, "above: ResourcePermit solar-dev/x"),
         ("instance", "local", {"home": "wind-dev"}, "above: a TenantResource of another team"),

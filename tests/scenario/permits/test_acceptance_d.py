@@ -208,11 +208,11 @@ def test_no_user_can_set_the_ownership_metadata_of_a_permit(permits: Permits) ->
         forged["metadata"] |= marks(uid, "forged")
         refused(user.create(forged), "copyhold-protection")
         refused(user.merge_patch(free, {"metadata": marks(uid, "free")}), "copyhold-protection")
-    for user in (permits.as_(permits.alice), stage.api):
-        for change in (marks("f00d", "temporary"), {"annotations": None}, {"labels": {PROTECTED: None}}):
-            refused(user.merge_patch(held, {"metadata": change}), "copyhold-protection")
-        refused(user.merge_patch(held, {"data": {"for": "me"}}), "copyhold-protection")
-        refused(user.delete(held), "copyhold-protection")
+        refused(user.merge_patch(held, {"metadata": marks("f00d", "temporary")}), "copyhold-protection")
+    alice = permits.as_(permits.alice)
+    for change in ({"metadata": {"annotations": None}}, {"metadata": {"labels": {PROTECTED: None}}}, {"data": {"for": "me"}}):
+        refused(alice.merge_patch(held, change), "copyhold-protection")
+    refused(alice.delete(held), "copyhold-protection")
     assert stage.read(held)["metadata"]["resourceVersion"] == held["metadata"]["resourceVersion"]
 
 

@@ -254,7 +254,7 @@ def test_object_with_forged_ownership_metadata_stays_when_the_permit_ends(permit
 def test_protected_target_cannot_be_changed_or_deleted(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
-    active(permits, permits.template())
+    active(permits, permits.global_template())
     before = stage.read(given(permits))
     for body in ({"metadata": {"labels": None}}, {"metadata": {"annotations": None}}, {"data": {"for": "me"}}):
         stage.api.merge_patch(given(permits), body).expect(403)
