@@ -72,7 +72,7 @@ def test_a_conflict_of_an_active_permit_ends_when_the_value_is_restored(permits:
 def test_the_command_in_a_refusal_ends_the_permit(permits: Permits, run: Run) -> None:
     stage, target = permits.stage, ref("v1", "ConfigMap", "temporary", permits.home)
     stage.manager(permits=True)
-    activate(permits, permits.asked(permits.template("closed", config_map(protect=True))))
+    activate(permits, permits.asked(permits.global_template("closed", config_map(protect=True))))
     message = refused(stage.api.merge_patch(target, {"data": {"b": "1"}}), "copyhold-protection")
     assert "policy." not in message
     run(*message.partition("run: copyhold ")[2].split())

@@ -10,7 +10,7 @@ from manager.cli.commands import main
 from tests.realserver.access import Access
 from tests.scenario.remedies.rows import X, Y, in_a
 from tests.scenario.remedies.scene import GLOBAL, LOCAL, Scene
-from tests.support.api import Reply, ref
+from tests.support.api import Api, Reply, ref
 from tests.support.missing_account import left_behind, let_pass
 from tests.support.policies import refused
 from tests.support.stage import Stage, group
@@ -19,19 +19,26 @@ PROTECTION = "copyhold-protection"
 Request = Callable[[Scene], Reply]
 
 
+def user(scene: Scene) -> Api:
+    """A user who may edit ConfigMaps. The protection of a TenantResource does not bind an administrator."""
+    name = scene.stage.name("alice")
+    scene.stage.grant_user(name, [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["patch", "delete"]}])
+    return scene.stage.api.as_user(name)
+
+
 def add_key(scene: Scene) -> Reply:
     """Change nothing that the parent applies."""
-    return scene.api.merge_patch(in_a(scene, X), {"data": {"theirs": "1"}})
+    return user(scene).merge_patch(in_a(scene, X), {"data": {"theirs": "1"}})
 
 
 def change_key(scene: Scene) -> Reply:
     """Change a field that the parent applies."""
-    return scene.api.merge_patch(in_a(scene, X), {"data": {"applied": "2"}})
+    return user(scene).merge_patch(in_a(scene, X), {"data": {"applied": "2"}})
 
 
 def delete(scene: Scene) -> Reply:
     """Delete the target."""
-    return scene.api.delete(in_a(scene, X))
+    return user(scene).delete(in_a(scene, X))
 
 
 def run(message: str, server: Access, folder: Path) -> None:

@@ -47,7 +47,9 @@ def tenant(scene: Scene) -> User:
 
 def protect(scene: Scene, *targets: Manifest, by: Route = GLOBAL_RESOURCE, policy: str | Manifest = "no policy") -> Manifest:
     """Apply the targets as the platform, and return the parent. The platform's Templates are in its own namespace."""
-    author = replace(scene.administrator, account=scene.team) if by is LOCAL_PERMIT else scene.administrator
+    author = scene.administrator
+    if by is LOCAL_PERMIT:  # with the team's ServiceAccount as its runner, the team would be exempt
+        author = replace(author, account=scene.stage.service_account("permit-runner", cluster_admin=True))
     template = {"namespace": scene.office} if by is V2_INSTANCE else {}
     return author.tries(by, *targets, policy=policy, template=template).succeeds().parent
 
@@ -144,9 +146,8 @@ def test_local_parent_writes_nothing_to_a_protected_object(scene: Scene, tenant:
         attempts = attempt_all(tenant, route, chosen)
         for attempt in attempts:
             attempt.fails(*PROTECTED, *(["TakenOver"] if by is route is V2_INSTANCE else []))
-        if by is not LOCAL_PERMIT:  # the team's ServiceAccount is the runner of that permit
-            for case in chosen:
-                stays_protected(scene, tenant, case.theirs)
+        for case in chosen:
+            stays_protected(scene, tenant, case.theirs)
     if by not in PERMITS:
         next_change_wins(scene, parent, chosen)
     with scene.unchanged(*(case.theirs for case in chosen)):
