@@ -25,6 +25,10 @@ class ConflictBasis(str):
         """The digest of the payload that had the conflict."""
         return self.partition(":")[0]
 
+    def is_about(self, *, payload: str, version: str) -> bool:
+        """Whether the conflict was between this payload and this version of the object."""
+        return self.startswith(f"{payload}:{version}:")
+
 
 class RemovalDigest(str):
     """The value of the annotation `copyhold.dev/confirm-prune` that confirms the removal of the target."""

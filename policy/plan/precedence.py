@@ -204,12 +204,16 @@ def was_displaced(item: Item, live: Live) -> bool:
 def overridden(item: Item, owner: Owner) -> list[str]:
     """The local parents whose values an update overwrites.
 
-    A conflict that is already reported waits for an edit, so that an upgrade alone overwrites nothing. A permit has no edit.
+    An unchanged conflict stays, so that an upgrade alone overwrites nothing. A permit must get its approved values at once.
     """
-    is_reported = (
-        item.desired is not None and item.record is not None and _conflicting_payload(item.record) == item.desired.digest
-    )
-    return [] if is_reported and not owner.temporary else [hold.manager for hold in item.below]
+    stays = _has_unchanged_conflict(item) and not owner.temporary
+    return [] if stays else [hold.manager for hold in item.below]
+
+
+def _has_unchanged_conflict(item: Item) -> bool:
+    if item.record is None or item.desired is None or item.live is None or item.offered_by:
+        return False
+    return ConflictBasis(item.record.seen).is_about(payload=item.desired.digest, version=item.live.version)
 
 
 def _conflicting_payload(record: Record) -> str:

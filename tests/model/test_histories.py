@@ -14,6 +14,8 @@ from tests.model.steps import parse
 from tests.support.seed import FIRST_SEED
 
 REGRESSIONS = [
+    "add a open wide default; add c open wide force; set a open 1; overwrite n1 open + add b z 1 immediate",
+    "add b x 2 default; add c x 2 force; add a x 1 default; delete b",
     "add c z added default; add a z 2 take; set a z 1",
     "add a x 1 fields; add c x 2 force; drop a x",
     "add c x 1 default; add a x 1 merge; set a x 2; drop a x",

@@ -190,8 +190,8 @@ def test_the_platform_takes_an_object_that_has_displaced_its_target(known, reaso
 TAKER = want(creation="TakeOver")
 
 
-def conflicting(payload):
-    return record(TAKER, payload="", reason=Reason.FIELD_TAKEN, seen=f"{payload}:10:")
+def conflicting(payload, version="10"):
+    return record(TAKER, payload="", reason=Reason.FIELD_TAKEN, seen=f"{payload}:{version}:")
 
 
 @pytest.mark.parametrize(
@@ -199,11 +199,12 @@ def conflicting(payload):
     [
         (record(TAKER), False, True),
         (conflicting("old"), False, True),
+        (conflicting(TAKER.digest, "9"), False, True),
         (conflicting(TAKER.digest), False, False),
         (conflicting(TAKER.digest), True, True),
     ],
 )
-def test_a_reported_conflict_waits_for_an_edit(known, temporary, overrides):
+def test_a_reported_conflict_waits_for_a_change(known, temporary, overrides):
     assert overridden(over(TAKER, known), replace(OWNER, temporary=temporary)) == [TENANTS.manager] * overrides
 
 
