@@ -128,7 +128,8 @@ def test_the_password_of_another_parent_is_neither_replaced_nor_revealed(stage: 
     stage.manager()
     database = Database(stage, "v1")
     secret = database.secret | {"stringData": {"password": "of-another-parent"}}
-    stage.ready(stage.global_resource("owner", group(secret, policy={"condition": "object == null"}), scope="None"))
+    policy = {"condition": "object == null", "protect": False}
+    stage.ready(stage.global_resource("owner", group(secret, policy=policy), scope="None"))
     database.install().set_port("6432")
     database.edit_template(gotemplate=GOTEMPLATE.replace("sha256sum $password", "$password"))
     assert "give the Secret another name" in stage.ready(database.instance, "False")["message"]
