@@ -7,6 +7,8 @@ kind and name. Metadata that another controller copies (from a Service to its En
 | --- | --- |
 | any, in a terminating namespace or for a ResourcePermit | yes |
 | any for a local parent that deletes or joins what the platform has locked, or changes the platform's fields | no |
+| update for a local parent that adds an owner reference to what the platform protects | no |
+| update that adds an owner reference, by a bound user | only with the verb delete on the kind, cluster-wide |
 | any other by a system component or with the controller's extra | yes, unless it protects an object that has forged metadata |
 | a restore of a target, or of its managedFields, by a user who may update `records.copyhold.dev` | yes |
 | a restore by that user over an existing target, with a new `velero.io/restore-name` | yes; for a permit, only that label |
@@ -27,8 +29,8 @@ The API server updates managedFields before admission, and removes each changed 
 managers. An update therefore keeps a parent's fields exactly if it keeps that parent's entry.
 
 The API server can preselect objects only by label, so Copyhold's metadata can be forged on an object without the label. It has no
-effect there, and a parent cannot adopt the object until it is removed. Two gaps remain: an owner reference to a missing owner
-makes the garbage collector delete a protected object, and a Pod eviction is not a DELETE. The controller recreates the object.
+effect there, and a parent cannot adopt the object until it is removed. One gap remains: a Pod eviction is not a DELETE.
+The controller recreates the Pod.
 """
 
 from apis.copyhold.policy import LIST_DEPTH
@@ -90,7 +92,7 @@ def protection() -> AdmissionPolicy:
         },
         variables=_VARIABLES,
         eager=("self", "marks", "oldMarks", "held", "wasHeld", "parents", "binding", "platform", "sameMarks", "changed"),
-        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING, _YIELDING),
+        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING, _YIELDING, _OWNING),
     )
 
 
@@ -391,5 +393,22 @@ _YIELDING = Validation(
     explain=(
         "variables.what + ' is protected by ' + variables.holder"
         " + ', and a parent of a tenant cannot change what the platform protects: remove these fields from the target'"
+    ),
+)
+_NO_NEW_OWNER = (
+    "object.metadata.?ownerReferences.orValue([]).all(r, oldObject.metadata.?ownerReferences.orValue([]).exists(o,"
+    " o.uid == r.uid && o.name == r.name && o.kind == r.kind && o.apiVersion == r.apiVersion))"
+)
+_MAY_DELETE_ANYWHERE = "authorizer.group(request.resource.group).resource(request.resource.resource).check('delete').allowed()"
+_OWNING = Validation(
+    expression=(
+        f"variables.ending || !variables.wasHeld || object == null || {_NO_NEW_OWNER} || ({IS_MANAGER}"
+        f" ? !{IS_RESTRICTED} || variables.guards.size() == 0 : variables.binding.size() == 0 || {_MAY_DELETE_ANYWHERE})"
+    ),
+    message="the object is protected, and the garbage collector could delete it with a new owner",
+    explain=(
+        "variables.what + ' is protected by ' + variables.holder + ', and the garbage collector could delete it with a new '"
+        f" + 'owner: leave metadata.ownerReferences unchanged' + ({IS_MANAGER} ? ''"
+        " : ', or ask for the verb delete on ' + request.resource.resource + ' in all namespaces')"
     ),
 )

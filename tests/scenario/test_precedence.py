@@ -82,18 +82,18 @@ def test_the_platform_reports_the_object_of_a_tenant_and_takes_it_over_on_reques
     assert it.live(CLOSED) == live
 
 
-def test_a_tenant_resource_that_creates_a_deleted_target_first_does_not_keep_it(stage, it):
-    platform = it.parent("platform", group(CLOSED))
-    stage.edit(platform, cordoned=True)
-    stage.ready(platform)
-    local = it.local(group(OPEN), ready="False")
-    collector = stage.api.as_user("system:kube-controller-manager", groups=["system:masters"])
-    collector.delete(it.at(CLOSED)).expect(200)
-    stage.ready(local)
+@pytest.mark.essential
+def test_a_tenant_cannot_have_a_protected_object_collected(stage, it):
+    it.parent("platform", group(settings(a="1"), policy=FIELDS))
+    before = it.live(settings())
+    owners = {"ownerReferences": [{"apiVersion": "v1", "kind": "ConfigMap", "name": "missing", "uid": "f00d"}]}
+    message = refused(it.team.merge_patch(it.at(settings()), {"metadata": owners}), PROTECTION)
+    assert "ask for the verb delete on configmaps in all namespaces" in message
 
-    it.edit(platform, group(CLOSED), cordoned=False)
-    it.reports(local, OPEN, "Protected")
-    assert it.live(CLOSED)["spec"] == CLOSED["spec"]
+    target = settings(b="2")
+    local = it.local(group(target | {"metadata": target["metadata"] | owners}), ready="False")
+    assert "leave metadata.ownerReferences unchanged" in stage.ready(local, "False")["message"]
+    assert it.live(settings()) == before
 
 
 def test_the_platform_needs_force_to_adopt_a_field_of_a_tenant(stage, it):

@@ -193,10 +193,21 @@ def _owner(thing: Manifest) -> Manifest:
     return {"apiVersion": thing["apiVersion"], "kind": thing["kind"]} | names
 
 
-def test_any_user_can_change_finalizers_and_owner_references(bench: Bench) -> None:
+def test_an_administrator_can_change_finalizers_and_owner_references(bench: Bench) -> None:
     thing = bench.held(bench.object(data={"a": "1"}))
     for name, edit in PASSES.items():
         assert edit(bench.user, thing).status == 200, name
+
+
+def test_a_namespace_owner_can_remove_an_owner_reference_but_not_add_or_redirect_one(bench: Bench) -> None:
+    owner, thing = bench.owner(), bench.held(bench.object(data={"a": "1"}))
+    reference = _owner(bench.admin.get(ref("v1", "Namespace", bench.namespace)).body)
+    refused(owner.merge_patch(thing, _metadata(ownerReferences=[reference])), NAME)
+    bench.account.merge_patch(thing, _metadata(ownerReferences=[reference])).expect(200)
+    for field, value in {"uid": "f00d", "name": "missing", "kind": "Node", "apiVersion": "example.com/v1"}.items():
+        refused(owner.merge_patch(thing, _metadata(ownerReferences=[reference | {field: value}])), NAME)
+    owner.merge_patch(thing, _metadata(finalizers=["example.com/wait"])).expect(200)
+    owner.merge_patch(thing, _metadata(finalizers=None, ownerReferences=None)).expect(200)
 
 
 def test_change_together_with_a_finalizer_is_refused(bench: Bench, settings: Manifest) -> None:
