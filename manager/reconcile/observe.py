@@ -16,12 +16,13 @@ from manager.reconcile.desired import Rendering
 from manager.reconcile.live import LiveReader, read_metadata, resource_of
 from manager.reconcile.plan_context import PlanContext, PlanRequest
 from manager.reconcile.sources import Inputs
-from manager.reconcile.succession import with_succession
+from manager.reconcile.succession import with_eviction, with_succession
 from manager.reconcile.unresolved import is_known
 from policy.plan.batching import is_among
 from policy.plan.decide import Item
 from policy.plan.former_hooks import sparing_hooks
-from policy.plan.precedence import possible_kin, ranked
+from policy.plan.precedence import possible_kin
+from policy.plan.ranking import ranked
 from policy.plan.restored_instances import earlier_instance, may_be_restored
 from policy.record_index import RecordIndex
 from policy.ssa.ownership import Live, observe
@@ -197,6 +198,7 @@ async def _item(
     item = Item(target.key, target, live, record, condition, held=held, namespace_terminating=going)
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
     item = await with_succession(plan_ctx, parent, item, request.now)
+    item = await with_eviction(plan_ctx, parent, item)
     if not item.held or live is None or live.held_by(parent.manager) is not None:
         return item
     return replace(item, kin=await live_reader.is_kin(target, possible_kin(item)))
@@ -217,4 +219,5 @@ async def _unrendered_item(
     held = live_reader.held(live, parent.manager)
     going = live_reader.place_is_going(record.key)
     item = Item(record.key, None, live, record, unit_problem or True, known=known, held=held, namespace_terminating=going)
-    return ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
+    item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
+    return await with_eviction(plan_ctx, parent, item)

@@ -7,6 +7,7 @@ from apis.intent import Deletion
 from apis.kind import Parent
 from manager.reconcile.plan_context import PlanContext
 from policy.plan.decide import Item
+from policy.plan.precedence import may_be_evicted
 from policy.plan.succession import extends, succeeds
 
 
@@ -58,4 +59,13 @@ async def with_successor(plan_ctx: PlanContext, permit: Parent, item: Item, now:
         continues = other is not None and succeeds(other, permit, now)
         if continues and await plan_ctx.created_by(hold.parent, item.key):
             return replace(item, successor=True)
+    return item
+
+
+async def with_eviction(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
+    """Note whether the platform has taken a target over. A user can forge its metadata, so that parent's record must agree."""
+    for hold in item.guards if may_be_evicted(item, parent) else ():
+        other = plan_ctx.parent_of(hold.parent)
+        if other is not None and not other.is_local and await plan_ctx.created_by(hold.parent, item.key):
+            return replace(item, evicted=True)
     return item

@@ -13,7 +13,7 @@ this parent, although its managedFields do not. "Metadata" means Copyhold's labe
 | yes | yes | restored | Apply Restored |
 | yes | yes | an earlier child of a library's owner | Adopt or Apply TakeOver, as created (only metadata on a false condition) |
 | yes, TakeOver | yes | no, or adopted | Adopt or Apply TakeOver, as created; Conflict Foreign for a source or another's target |
-| yes, in a platform parent | yes | by local parents, who offer it or have displaced its target | Adopt TakeOver, as created |
+| yes, in a platform parent | yes | by local parents, who offer it | Adopt TakeOver, as created |
 | yes | yes | yes or by kin, and another parent offers it | Apply HandedOver |
 | yes | yes | no | Adopt Foreign or Conflict FieldTaken under Merge; Conflict Foreign under Owner |
 | yes | yes | yes | Apply Drifted or Changed; Conflict FieldTaken; Skip Unchanged, Terminating |
@@ -48,9 +48,9 @@ from apis.seen import ConflictBasis
 from apis.stakater.marks import DELETION_POLICY
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.decision import PRUNES, WRITES, Decision, Item, Owner, Verb
-from policy.plan.precedence import evicts, is_evicted, unless_locked, was_displaced
+from policy.plan.precedence import evicts, unless_locked
 from policy.plan.provenance import has_lost_ownership, is_earlier_child, is_managed, is_taken_over, restored_origin, was_created
-from policy.plan.remedies import NOT_TAKEN, foreign, left_behind, of_tenant
+from policy.plan.remedies import NOT_TAKEN, being_deleted, foreign, left_behind, of_tenant
 from policy.ssa.dropped import has_dropped_keys
 from policy.ssa.lineage import is_outdated
 from policy.ssa.origin import LOCAL_TITLE, Origin
@@ -134,7 +134,7 @@ def _decide_absent(item: Item, desired: Desired, owner: Owner) -> Decision:
     if not item.condition:
         return _skip_by_condition(item, owner)
     if item.live is not None:
-        return Decision(item, Verb.SKIP, Reason.TERMINATING, "the object is being deleted")
+        return Decision(item, Verb.SKIP, Reason.TERMINATING, being_deleted(item.live.finalizers))
     if desired.own_unit:
         return Decision(item, Verb.SKIP, Reason.TERMINATING, "the namespace was deleted")
     return Decision(item, Verb.CREATE, Reason.MISSING, created=True)
@@ -150,7 +150,7 @@ def _decide_existing(item: Item, desired: Desired, live: Live, owner: Owner) -> 
     managed = is_managed(item, owner)
     if is_earlier_child(item, live, owner):
         return Decision(item, Verb.APPLY if managed else Verb.ADOPT, Reason.TAKE_OVER, _TAKING, created=True)
-    if not managed and not item.kin and not was_displaced(item, live):
+    if not managed and not item.kin:
         return _decide_unmanaged(item, desired, live, owner)
     if not managed and item.below and not item.staying:
         return _take_over(item, desired, live, Verb.ADOPT, owner)
@@ -319,7 +319,7 @@ def _decide_unwanted(item: Item, owner: Owner) -> Decision:
         return Decision(item, Verb.SKIP, Reason.ABSENT)
 
     lost = not is_managed(item, owner) or is_taken_over(item, owner) or has_lost_ownership(live, owner)
-    if lost or is_evicted(item, live, owner):
+    if lost or item.evicted:
         return Decision(item, Verb.SKIP, Reason.REPLACED)
 
     if live.terminating and owner.finalizer in live.finalizers:

@@ -11,7 +11,7 @@ from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.traits import Traits, traits_of
 from apis.values import value_class
 from policy.ssa.origin import Origin
-from policy.ssa.ownership import Holding, Live, is_library
+from policy.ssa.ownership import Holding, Live, field_manager, is_library
 from policy.ssa.payload import Desired
 from policy.ssa.predecessor import Predecessor
 
@@ -86,8 +86,9 @@ class Item:
     successor: bool = False  # one of `held` is a permit that continues the access, and deletes the target at its own end
     offered_by: tuple[str, ...] = ()  # the holders among `held` that wait for this parent to take the object over
     restored: Origin | None = None  # the Template instance that had applied it before a restore
-    above: tuple[Holding, ...] = ()  # the other parents that take precedence over this one (`precedence.py`)
+    above: tuple[Holding, ...] = ()  # the other parents that take precedence over this one (`ranking.py`)
     below: tuple[Holding, ...] = ()  # the local parents, if this one belongs to the platform
+    evicted: bool = False  # a parent of the platform has taken it from this one, according to that parent's inventory
 
     @property
     def staying(self) -> tuple[Holding, ...]:
@@ -98,6 +99,11 @@ class Item:
     def superiors(self) -> tuple[Holding, ...]:
         """The parents whose fields this one must not change. An offer ends their precedence."""
         return tuple(hold for hold in self.above if hold.manager not in self.offered_by) if self.above else ()
+
+    @property
+    def superior_managers(self) -> set[str]:
+        """The field managers of the superiors."""
+        return {field_manager(hold.manager) for hold in self.superiors}
 
     @property
     def guards(self) -> tuple[Holding, ...]:
@@ -143,8 +149,8 @@ class Decision:
 
         Its labels are applied even if the content must wait.
         """
-        has_inherited = self.item.live is not None and bool(self.item.live.heirs)  # that apply would remove the inherited fields
-        return self.verb == Verb.APPLY and self.item.kin and not has_inherited and not self.item.guards
+        has_heirs = self.item.live is not None and bool(self.item.live.heirs)  # that apply would remove the inherited fields
+        return self.verb == Verb.APPLY and self.item.kin and not has_heirs and not self.item.guards
 
     @property
     def forces(self) -> bool:

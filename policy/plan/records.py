@@ -12,6 +12,7 @@ from policy.kube.conditions import cut
 from policy.kube.timestamps import format_time
 from policy.plan.decide import OLD_KEYS, TRIED, Decision, Item, Owner, Verb, conflict_basis, spares_keys
 from policy.plan.precedence import sharing_note
+from policy.plan.provenance import is_managed
 from policy.plan.remedies import field_taken
 from policy.plan.subjects import recorded_people
 from policy.plan.takeovers import takeover_note, was_taken
@@ -240,7 +241,7 @@ def _after_unmet_condition(decision: Decision, desired: Desired, record: Record,
 
 def _after_conflict(decision: Decision, desired: Desired, record: Record, owner: Owner) -> Record:
     live = decision.item.live
-    is_locked_out = decision.reason == Reason.PROTECTED and live is not None and live.held_by(owner.manager) is None
+    is_locked_out = decision.reason == Reason.PROTECTED and (decision.item.evicted or not is_managed(decision.item, owner))
     if is_locked_out or decision.reason in (Reason.FOREIGN, Reason.TAKEN_OVER):
         record = replace(record, uid="", created=False, pending=False)
 

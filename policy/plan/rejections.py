@@ -10,7 +10,7 @@ from policy.plan.recreation import is_orphaning, may_recreate, replaces_data
 from policy.plan.takeovers import was_taken
 from policy.ssa.entries import UNKNOWN, below, entries_of, field_set, granted, is_own, own_entry, pinned, replacing, revoked
 from policy.ssa.fields import at, steps
-from policy.ssa.ownership import entry_of, field_manager, is_item
+from policy.ssa.ownership import entry_of, is_item
 from policy.ssa.transfer import has_field
 
 
@@ -51,7 +51,7 @@ def claim(decision: Decision, owner: Owner, found: Manifest, fields: Collection[
         others = {entry.get("manager") for entry in owning if not is_own(entry, owner.manager)}
         if others:
             may_take = desired.policy.force or bool(dropped) or (decision.created and others == {UNKNOWN})
-            if not may_take or others & {field_manager(hold.manager) for hold in decision.item.superiors}:
+            if not may_take or others & decision.item.superior_managers:
                 return []
             entries = revoked(entries, path)
         entries = granted(entries, own_entry(owner.manager, desired.ref.api_version), field_set([path]))

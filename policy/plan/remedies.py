@@ -3,6 +3,7 @@
 from collections.abc import Collection, Sequence
 
 from apis.meta import GROUP
+from apis.stakater.marks import OUTPUT_FINALIZER
 from policy.kube.contents import is_stateless
 from policy.plan.failures import some
 from policy.ssa.payload import Desired
@@ -62,3 +63,11 @@ def field_taken(desired: Desired, managers: Collection[str], *, permit: bool, lo
     else:
         remedy = f"remove the field from the template, or {force}"
     return f"restore the field's value; for new permits, {remedy}" if permit else remedy
+
+
+def being_deleted(finalizers: Sequence[str]) -> str:
+    """The message for a rendered target whose old object still exists."""
+    if not finalizers:
+        return "the object is being deleted"
+    remedy = ": delete the TemplateInstance that manages it" if OUTPUT_FINALIZER in finalizers else ""
+    return f"the object is being deleted, and waits for the finalizer {some(list(finalizers))}{remedy}"

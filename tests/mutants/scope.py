@@ -18,6 +18,7 @@ SCOPE = {
     "policy.plan.decide": "decide _decide_unwanted after_delete _prune _stays_for_another _awaits_own_finalizer",
     "policy.plan.provenance": "is_managed restored_origin was_created has_lost_ownership is_taken_over",
     "policy.plan.precedence": "*",
+    "policy.plan.ranking": "*",
     "policy.plan.records": "_settle_unwanted _never_created",
     "policy.plan.items": "FailedItems.* _FailedGroup.* *_access has_left_tenant _overlaps without_rivals _winners may_replace",
     "policy.plan.item_edits": "ItemDigest.is_edit_of _Edits.* _may_withdraw",

@@ -55,7 +55,7 @@ TAKING = "yes, TakeOver | yes | no, or adopted"
 EARLIER_CHILD = "yes | yes | an earlier child of a library's owner"
 RESTORED_FALSE = "yes, condition false | yes | restored"
 LOCKED = "yes, in a local parent | yes, and the platform protects all of it | any"
-OFFERED_BY_TENANT = "yes, in a platform parent | yes | by local parents, who offer it or have displaced its target"
+OFFERED_BY_TENANT = "yes, in a platform parent | yes | by local parents, who offer it"
 
 # A restored object has a new UID, and its origin names an earlier parent with the same title.
 HEIR = replace(OWNER, title="GlobalTenantResource//baseline", controller_namespace="copyhold-system")

@@ -12,13 +12,14 @@ from policy.plan.decide import Decision, Verb, decide
 from policy.plan.precedence import (
     evicts,
     is_restricted,
+    may_be_evicted,
     overridden,
     possible_kin,
-    ranked,
     sharing_note,
     unless_outlasting,
     unyielding,
 )
+from policy.plan.ranking import ranked
 from policy.ssa.origin import Origin
 from policy.tenancy import Tenancy
 from tests.support.build import ME, OTHER, OWNER, hold, item, live, parent, record, want
@@ -109,8 +110,8 @@ def under(above, desired=WANT, *own, known=None, **facts):
         pytest.param(
             under(ADOPTING, WANT, hold(mark="adopted"), known=record(created=False)), Reason.PROTECTED, id="both have adopted it"
         ),
-        pytest.param(under(GUARD, None, known=record()), Reason.REPLACED, id="it was evicted"),
-        pytest.param(under(OPEN, None, known=record()), Reason.HELD_BY_ANOTHER, id="only a protected object proves that"),
+        pytest.param(under(GUARD, None, known=record(), evicted=True), Reason.REPLACED, id="it was evicted"),
+        pytest.param(under(GUARD, None, known=record()), Reason.HELD_BY_ANOTHER, id="only an inventory proves that"),
         pytest.param(under(GUARD, None, hold(), known=record(), held=()), Reason.HELD_BY_ANOTHER, id="a deleted guard"),
     ],
 )
@@ -118,10 +119,12 @@ def test_the_decision_of_a_local_parent(given, reason):
     assert decide(given, LOCAL).reason == reason
 
 
-def test_a_permit_that_has_only_lost_its_entry_is_not_evicted():
+def test_a_parent_that_has_only_lost_its_entry_is_not_evicted():
+    me = made("local", ME)
     given = under(FIELDS, None, known=record())
-    given = replace(given, live=replace(given.live, origins=(Origin(ME, "", created=True),)))
-    assert decide(given, replace(LOCAL, temporary=True)).verb == Verb.REMOVE
+    assert may_be_evicted(given, me)
+    assert not may_be_evicted(under(OPEN, None, known=record()), me)
+    assert not may_be_evicted(replace(given, live=replace(given.live, origins=(Origin(ME, "", created=True),))), me)
 
 
 @pytest.mark.parametrize(
@@ -145,6 +148,8 @@ def test_neither_force_nor_an_agreement_takes_a_field_of_the_platform(force, exp
     [
         pytest.param(OWNER, None, False, id="the platform"),
         pytest.param(replace(LOCAL, temporary=True), None, False, id="a permit"),
+        pytest.param(replace(LOCAL, temporary=True), item(None, live(hold()), record()), False, id="a revocation"),
+        pytest.param(replace(LOCAL, temporary=True), item(WANT, live(hold())), True, id="the apply of a permit"),
         pytest.param(LOCAL, None, True, id="a local parent"),
         pytest.param(LOCAL, item(WANT, live(hold())), True, id="no other parent is known"),
         pytest.param(LOCAL, item(WANT, live(TENANTS), offered_by=(TENANTS.manager,)), True, id="an offer of an equal"),
@@ -171,20 +176,6 @@ def test_the_platform_joins_local_parents_only_if_they_all_offer_the_object():
     given = over(WANT, held=(TENANTS, second, GUARD), below=(TENANTS, second), offered_by=(TENANTS.manager,))
     assert possible_kin(given) == (GUARD,)
     assert possible_kin(replace(given, offered_by=(TENANTS.manager, second.manager))) == given.held
-
-
-@pytest.mark.parametrize(
-    ("known", "reason"),
-    [
-        pytest.param(record(uid="deleted"), Reason.TAKE_OVER, id="a protected target"),
-        pytest.param(record(want(protect=False), uid="deleted"), Reason.FOREIGN, id="the tenant could have replaced it"),
-        pytest.param(record(uid="deleted", created=False), Reason.FOREIGN, id="an adopted target"),
-        pytest.param(record(uid="deleted", generated=True), Reason.FOREIGN, id="the tenant's data stays its own"),
-        pytest.param(record(uid=""), Reason.FOREIGN, id="a target that never existed"),
-    ],
-)
-def test_the_platform_takes_an_object_that_has_displaced_its_target(known, reason):
-    assert decide(over(WANT, known), OWNER).reason == reason
 
 
 TAKER = want(creation="TakeOver")
