@@ -70,6 +70,7 @@ class Record:
     item_digest: str = ""  # `ItemDigest`, if the item belongs to the unit
     sharers: str = ""  # the units and items that share a role, a binding or a Secret (`policy.plan.sharers`)
     scope: str = ""  # the `spec.scope` to which `unit` refers; only for a role, a binding or a Secret
+    templated: bool = False  # a CRD that an instance may delete, because it is known not to come from a `crds/` folder
 
     @property
     def key(self) -> Key:

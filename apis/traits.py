@@ -21,7 +21,7 @@ RESOURCE = Traits()
 PERMIT = Traits(temporary=True, signed_status=True, has_groups=False, all_or_nothing=True, hands_over=False)
 LIBRARY_OWNER = Traits(in_controller=False, hands_over=False)
 V1_INSTANCE = Traits(native_status=False, has_groups=False)
-V2_INSTANCE = Traits(native_status=False, has_groups=False, all_or_nothing=True, hands_over=False, finalizes_targets=True)
+V2_INSTANCE = Traits(native_status=False, has_groups=False, all_or_nothing=True, finalizes_targets=True)
 
 
 def traits_of(*, temporary: bool, library: bool, target_finalizer: bool, native: bool) -> Traits:

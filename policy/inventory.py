@@ -107,6 +107,7 @@ def _item(record: Record, limit: int) -> Manifest:
         basis=record.basis,
         generated=record.generated,
         original=record.original,
+        templated=record.templated,
         note=record.note,
         people=record.people,
         payload=record.payload,
@@ -180,6 +181,7 @@ def _record_of(item: Manifest) -> Record:
         basis=intern(text("basis", "")),
         generated=text("generated", False),
         original=text("original", False),
+        templated=text("templated", False),
         note=intern(text("note", "")),
         people=intern(text("people", "")),
     )

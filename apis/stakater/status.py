@@ -28,6 +28,10 @@ class Remembered(Published):
     """The generations of the Template and the instance for which a chart is rendered without the cluster, as before 0.4.0."""
     rendering_stored: bool | None = None
     """Whether Copyhold has stored a rendering of this instance, to keep its generated values."""
+    references_checked: bool | None = None
+    """Whether the objects that must outlive this instance have lost the owner references of releases before 0.5.0."""
+    heirs: tuple[str, ...] | None = None
+    """The UIDs of the other resources that are expected to take over objects of this instance."""
     size: int | None = None
     """The number of targets."""
     records: Records | None = None

@@ -78,6 +78,8 @@ class InstanceStatus(Published):
     """The generations of the Template and the instance for which a chart is rendered without the cluster, as before 0.4.0."""
     rendering_stored: bool | None = None
     """Whether Copyhold has stored a rendering of this instance, to keep its generated values."""
+    heirs: tuple[str, ...] | None = None
+    """The UIDs of the other resources that are expected to take over objects of this instance."""
     phase: str | None = None
     """`Ready` or `Failed`."""
     resolved_parameters: tuple[ResolvedParameter, ...] = ()

@@ -14,7 +14,17 @@ from manager.reconcile.live import listed
 from manager.reconcile.orphans import match_orphans
 from manager.reconcile.peers import Peers
 from manager.reconcile.plan_context import PlanContext
-from policy.plan.containers import CRD, NAMESPACE, Content, containers_of, is_searched, other_stay, unrecorded_stay
+from policy.kube.contents import CRD
+from policy.plan.containers import (
+    NAMESPACE,
+    Content,
+    Stay,
+    containers_of,
+    is_installed_for,
+    is_searched,
+    other_stay,
+    unrecorded_stay,
+)
 from policy.plan.data import DataRule
 from policy.record_index import RecordIndex
 from policy.ssa.ownership import observe
@@ -74,6 +84,8 @@ class OtherContents:
         if not self._parent.traits.in_controller:
             return []
         namespaces = {key.name if key[:2] == NAMESPACE else "" for key in containers}
+        if "" in namespaces:  # a CRD concerns the parents of every namespace
+            namespaces.update(self._plan_ctx.tenancy.namespaces)
         return await self._of_parents(await Peers(self._plan_ctx, self._parent, self._now).reaching(namespaces), containers)
 
     async def unrecorded(self, containers: Set[Key]) -> list[Content]:
@@ -94,7 +106,10 @@ class OtherContents:
         contents = []
         for other in others:
             self._asked.add(other.uid)
-            inside = recorded_in(await plan_ctx.records_of(other), containers) if plan_ctx.records_of else []
+            records = await plan_ctx.records_of(other) if plan_ctx.records_of else {}
+            installed = (key for key in containers if is_installed_for(other, records.get(key)))
+            contents += [Content(key, Stay.ORPHAN, f"the CRDs of the chart of {other}") for key in installed]
+            inside = recorded_in(records, containers)
             if not inside:
                 continue
 

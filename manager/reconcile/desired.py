@@ -164,6 +164,7 @@ def _with_places(
             item=item,
             item_digest=item_digest,
             in_waves=intent.rollout is not None,
+            instance=group.instance is not None,
         )
         yield document, where
 

@@ -121,10 +121,10 @@ class LiveReader:
         holdings = live.holdings if live else ()
         return tuple([hold for hold in holdings if hold.manager != manager and may_exist(hold.manager, self.exists)])
 
-    async def is_kin(self, desired: Desired, held: tuple[Holding, ...]) -> bool:
-        """Whether an existing related parent created this object. Both its label and its record must confirm that."""
+    async def is_kin(self, desired: Desired, held: tuple[Holding, ...], offered_by: tuple[str, ...] = ()) -> bool:
+        """Whether a related or an offering parent created this object. Both its label and its record must confirm that."""
         for hold in held:
-            labelled = hold.house in self.kin and hold.mark == "created"
+            labelled = (hold.house in self.kin or hold.manager in offered_by) and hold.mark == "created"
             if labelled and await self.created_by(hold.parent, desired.key):
                 return True
         return False

@@ -201,7 +201,8 @@ async def _item(
     item = await with_eviction(plan_ctx, parent, item)
     if not item.held or live is None or live.held_by(parent.manager) is not None:
         return item
-    return replace(item, kin=await live_reader.is_kin(target, possible_kin(item)))
+    offered_by = item.offered_by if parent.traits.has_groups else ()  # an instance adopts the object of any other parent
+    return replace(item, kin=await live_reader.is_kin(target, possible_kin(item), offered_by))
 
 
 async def _unrendered_item(

@@ -106,10 +106,10 @@ class Peers:
         if not removals:
             return claims
 
-        locks_out = not plan.owner.local and any(removal.source.policy.protect for removal in removals.values())
-        for other in await self.reaching({key.namespace for key in removals}):
-            if not _may_take_over(other, may_be_locked_out=locks_out and other.is_local):
-                continue
+        namespaces = {key.namespace for key in removals}
+        if not plan.owner.traits.has_groups and self._parent.namespace:
+            namespaces.add(self._parent.namespace)  # the instances beside it can render objects elsewhere too
+        for other in filter(_may_take_over, await self.reaching(namespaces)):
             for key, claim in (await self._claims_of(other, plan.owner, removals)).items():
                 claims.setdefault(key, []).append(claim)
         return claims
@@ -161,7 +161,7 @@ class Peers:
 
     async def _claims_of(self, other: Parent, owner: Owner, removals: Mapping[Key, Decision]) -> dict[Key, Claim]:
         found, named = await self._sample(other, removals.keys())
-        kin = other.kind.kin == self._parent.kind.kin
+        kin = other.kind.kin == self._parent.kind.kin or other.traits.has_groups
         title = self._title_of(other)
         idle = await self._idle_conditions(found)
 
@@ -313,17 +313,15 @@ def _ready(parent: Parent) -> str:
     return str(ready["status"]) if ready.get("observedGeneration") == parent.generation else "Unknown"
 
 
-def _may_take_over(other: Parent, *, may_be_locked_out: bool) -> bool:
-    """Whether a parent may still adopt a target. A template instance adopts all at once, unless protection stops it."""
+def _may_take_over(other: Parent) -> bool:
+    """Whether a parent may still adopt a target. An instance that is Ready has adopted all of its targets."""
     if other.deleting or other.traits.temporary:
         return False
-    return other.traits.has_groups or _ready(other) == "Unknown" or (may_be_locked_out and _ready(other) == "False")
+    return other.traits.has_groups or _ready(other) != "True"
 
 
 def _can_join(desired: Desired, decision: Decision, *, kin: bool) -> bool:
     """Whether a parent can take over the existing object. If not, it can only create the object after its deletion."""
-    if desired.write_options.owner is not None and decision.item.live and decision.item.live.controller:
-        return False
     if kin and decision.created:
         return True
     adopts = desired.policy.creation is Creation.MERGE or (kin and desired.policy.creation is Creation.TAKE_OVER)

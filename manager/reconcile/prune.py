@@ -44,7 +44,7 @@ async def record_choices(ctx: ReconcileContext, state: ParentState) -> None:
 async def prune_all(
     ctx: ReconcileContext, state: ParentState, write: Save, *, fresh: bool = False, adjust: Callable[[Plan], Plan] | None = None
 ) -> Result:
-    """Prune every target in the inventory. `fresh` reads the targets first, and `adjust` edits each plan."""
+    """Prune every target in the inventory. `fresh` reads the targets first, and `adjust` edits the judged plan."""
     state.want(frozenset())
     plan = await _plan(ctx, state, frozenset(state.records) if fresh else None)
     result = await prune(replace(ctx, patience=0.0), state, plan, write, adjust=adjust)
@@ -135,14 +135,14 @@ class Pruning:
         async def again(stale: frozenset[Key]) -> Plan:
             fresh = await _plan(ctx, state, stale)  # it renders nothing, so it cannot tell which items have changed
             fresh = fresh.having(replace(each, skips_wave=each.key in early) for each in fresh.decisions)
-            fresh = await self._checked(self._judged(fresh))
+            fresh = self._adjusted(await self._checked(judge(fresh, self.facts)))
             executed.extend(fresh.decisions)
             return fresh
 
         # The checks that take requests come last. The other parents may also be edited during the delay.
         state.put_removals(plan.having(removal for removal in plan.removals if _is_newly_confirmed(state, removal)))
-        plan, delays = delay_pruning(ctx, state, self._judged(plan))
-        plan = self._unstarted(await self._checked(plan))
+        plan, delays = delay_pruning(ctx, state, judge(plan, self.facts))
+        plan = self._unstarted(self._adjusted(await self._checked(plan)))
         executed.extend(plan.decisions)
         self.result.merge(delays)
         self.result.merge(await apply_plan(ctx, state, plan, ApplyHooks(self.write, again, stopped=self.stopped)))
@@ -153,8 +153,8 @@ class Pruning:
         started = {key for key in self.facts.people if key in self.state.in_flight or key not in self.state.records}
         return plan.having(decision for decision in plan.decisions if decision.key not in started) if started else plan
 
-    def _judged(self, plan: Plan) -> Plan:
-        return judge(self.adjust(plan) if self.adjust else plan, self.facts)
+    def _adjusted(self, plan: Plan) -> Plan:
+        return self.adjust(plan) if self.adjust else plan
 
     async def _checked(self, plan: Plan) -> Plan:
         """Apply the rules again, with the current state of the cluster, of the other parents and of this one."""
@@ -240,7 +240,7 @@ def _requeue_waiting(ctx: ReconcileContext, state: ParentState, decisions: list[
             continue
 
         key = decision.key
-        if not index.synced(key.group, key.kind) or not state.parent.traits.native_status:
+        if not index.synced(key.group, key.kind):
             result.requeue_after(WHOLE, SHORT_WAIT)
         if (live := index.live(key)) and older(decision.item.live.version, live.version):
             result.requeue_after(unit_of(decision), 0.0)  # the target changed before its record was set to wait for a change

@@ -26,6 +26,7 @@ from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.order import Plan
 from policy.plan.removal import Facts
 from policy.plan.subjects import Subjects, subjects_of
+from policy.tenancy import terminating
 
 FEW_BINDINGS = 20
 """Up to this number of bindings are read by name."""
@@ -34,7 +35,8 @@ FEW_BINDINGS = 20
 async def with_stakes(plan_ctx: PlanContext, plan: Plan, facts: Facts) -> Facts:
     """Add which removals concern data and which concern people. Raises the problems of reading."""
     if not plan.owner.traits.has_groups:
-        return facts
+        home = plan_ctx.tenancy.namespaces.get(facts.parent.namespace)
+        return replace(facts, blocks_namespace=facts.parent.deleting and terminating(home))
     bindings = [removal for removal in plan.removals if removal.verb != Verb.ORPHAN and is_binding(removal.key)]
     subjects = await read_subjects(plan_ctx.reader, plan.owner, bindings)
     return replace(

@@ -107,7 +107,7 @@ def report(status_input: StatusInput) -> Manifest:
         "expiredConfirmation": _expired_confirmation(status_input),
         "orphanGroups": status_input.orphan_groups,
         "renderFailures": _render_failures(status_input),
-        "heirs": _heirs(status_input),
+        "heirs": heirs(status_input.records),
     }
     status |= {name: value for name, value in optional.items() if value}
     if status_input.rollout is not None:
@@ -119,12 +119,10 @@ def _pruned_count(entry: Pruned) -> Manifest:
     return {"at": int(entry.at), "count": entry.count} | ({"data": entry.data} if entry.data else {})
 
 
-def _heirs(status_input: StatusInput) -> list[str]:
-    heirs: set[str] = set()
-    for record in indexed(status_input.records).with_reason(Reason.HANDOVER_PENDING):
-        if record.change:
-            heirs.update(record.change.heirs)
-    return sorted(heirs)
+def heirs(records: Mapping[Key, Record]) -> list[str]:
+    """The value of `status.heirs`."""
+    waiting = indexed(records).with_reason(Reason.HANDOVER_PENDING)
+    return sorted({uid for record in waiting if record.change for uid in record.change.heirs})
 
 
 def summary_field(parent: Parent, message: str) -> Manifest:

@@ -1,14 +1,17 @@
 """Plugs into the stage "observe": detects that a target is handed over from one parent or permit to another."""
 
+from collections.abc import Iterable
 from dataclasses import replace
 from datetime import datetime
 
 from apis.intent import Deletion
 from apis.kind import Parent
+from apis.meta import Key
 from manager.reconcile.plan_context import PlanContext
 from policy.plan.decide import Item
 from policy.plan.precedence import may_be_evicted
 from policy.plan.succession import extends, succeeds
+from policy.ssa.ownership import Holding
 
 
 async def with_succession(plan_ctx: PlanContext, parent: Parent, item: Item, now: datetime) -> Item:
@@ -22,20 +25,24 @@ async def with_succession(plan_ctx: PlanContext, parent: Parent, item: Item, now
 
 async def _with_offer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
     """Mark an object that other parents keep until this one has inherited their fields."""
-    if item.desired is None:
+    if item.desired is None or not item.held:
         return item
+    return replace(item, offered_by=await offering(plan_ctx, parent, item.key, item.held))
 
-    for hold in item.held:
+
+async def offering(plan_ctx: PlanContext, heir: Parent, key: Key, holdings: Iterable[Holding]) -> tuple[str, ...]:
+    """The holders whose inventories offer an object to this parent."""
+    holders = []
+    for hold in holdings:
         other = plan_ctx.parent_of(hold.parent)
         if other is None or plan_ctx.records_of is None:
             continue
-        if parent.uid not in other.status.get("heirs", ()):
+        if heir.uid not in other.status.get("heirs", ()):
             continue
-        record = (await plan_ctx.records_of(other)).get(item.key)
-        offered = record is not None and record.change is not None and parent.uid in record.change.heirs
-        if offered:
-            item = replace(item, offered_by=(*item.offered_by, hold.manager))
-    return item
+        record = (await plan_ctx.records_of(other)).get(key)
+        if record is not None and record.change is not None and heir.uid in record.change.heirs:
+            holders.append(hold.manager)
+    return tuple(holders)
 
 
 def _with_continuation(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:

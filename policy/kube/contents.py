@@ -11,6 +11,8 @@ _DECLARED_GROUPS = frozenset(
 )
 """The API groups whose objects can be created again from their manifests, apart from the kinds below."""
 
+CRD = ("apiextensions.k8s.io", "CustomResourceDefinition")
+
 _STATEFUL = frozenset({"Namespace", "PersistentVolume", "PersistentVolumeClaim", "StatefulSet"})
 
 STORAGE_KINDS = _STATEFUL | {"CustomResourceDefinition"}

@@ -9,14 +9,13 @@ from apis.kind import Parent
 from apis.meta import MANAGED, ORPHANED, PARENT_PREFIX, Key, Manifest, text_at
 from apis.reasons import Reason
 from apis.record import Record
-from policy.kube.contents import STORAGE_KINDS, has_data, has_values, is_stateless
+from policy.kube.contents import CRD, STORAGE_KINDS, has_data, has_values, is_stateless
 from policy.plan.decision import PRUNES, Decision, Verb
 from policy.plan.deletion import orphans_all
 from policy.ssa.ownership import is_library, observe
 from policy.tenancy import labels_of
 
 NAMESPACE = ("", "Namespace")
-CRD = ("apiextensions.k8s.io", "CustomResourceDefinition")
 
 _DELETED = (Reason.ABSENT, Reason.REPLACED, Reason.TERMINATING, Reason.DELETING, Reason.CLEANED_UP)
 
@@ -83,6 +82,11 @@ def other_stay(record: Record, other: Parent, container: Key, *, is_guarded: boo
     by_tenant = text_at(other.object, "spec", "scope") == ScopeKind.TENANT
     follows_namespace = container[:2] == NAMESPACE and record.unit == container.name and not by_tenant
     return None if follows_namespace or other.traits.temporary else Stay.RENDERED
+
+
+def is_installed_for(other: Parent, record: Record | None) -> bool:
+    """Whether an instance has a CRD in the `crds/` folder of its chart, and has left it to its creator."""
+    return record is not None and other.template is not None and record.reason == Reason.CONDITION_NOT_MET
 
 
 def unrecorded_stay(key: Key, found: Manifest, container: Key, known: Container[str]) -> Stay | None:

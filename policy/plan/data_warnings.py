@@ -3,7 +3,8 @@
 from apis.intent import Deletion
 from apis.reasons import Reason
 from policy.kube.cluster_objects import belongs_to_cluster
-from policy.plan.containers import CRD, NAMESPACE
+from policy.kube.contents import CRD
+from policy.plan.containers import NAMESPACE
 from policy.plan.failures import some
 from policy.plan.order import Plan
 from policy.plan.takeovers import was_taken

@@ -10,6 +10,7 @@ this parent, although its managedFields do not. "Metadata" means Copyhold's labe
 | yes, condition false | yes | restored | Adopt ConditionNotMet (metadata only) |
 | yes | no | - | Create Missing; Skip Terminating for the Namespace that it was rendered for |
 | yes | yes | by the Capsule replication that this parent replaces | Adopt Foreign (metadata only if the condition is false) |
+| yes, from a chart's `crds/` | yes | no | Skip ConditionNotMet |
 | yes | yes | restored | Apply Restored |
 | yes | yes | an earlier child of a library's owner | Adopt or Apply TakeOver, as created (only metadata on a false condition) |
 | yes, TakeOver | yes | no, or adopted | Adopt or Apply TakeOver, as created; Conflict Foreign for a source or another's target |
@@ -21,7 +22,7 @@ this parent, although its managedFields do not. "Metadata" means Copyhold's labe
 | any | terminating, with this parent's finalizer | yes | Remove Terminating |
 | no | terminating, with other finalizers only | yes, by a v2 instance | Skip Deleting: the removal counts as done |
 | no, Orphan | yes | yes | Orphan |
-| no | yes, with an annotation that keeps it | yes, by a v2 instance | Orphan; InvalidDeletionPolicy for an unknown value |
+| no | yes, with an annotation that keeps it | yes, by an instance | Orphan; InvalidDeletionPolicy for an unknown value |
 | no | yes | yes, created | Remove; Release while another parent manages it, or if the cluster needs it |
 | no | yes | yes, adopted | Release |
 | no | yes | not any more | Skip Replaced |
@@ -40,7 +41,7 @@ With `once` or `salt`, a restored object is Adopt Restored (metadata only). With
 
 from dataclasses import replace
 
-from apis.intent import Creation, Deletion
+from apis.intent import Creation
 from apis.meta import Manifest
 from apis.problems import Problem
 from apis.reasons import Reason
@@ -48,6 +49,7 @@ from apis.seen import ConflictBasis
 from apis.stakater.marks import DELETION_POLICY
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.decision import PRUNES, WRITES, Decision, Item, Owner, Verb
+from policy.plan.kept import is_installed_by_another, is_kept, retention
 from policy.plan.precedence import evicts, unless_locked
 from policy.plan.provenance import has_lost_ownership, is_earlier_child, is_managed, is_taken_over, restored_origin, was_created
 from policy.plan.remedies import NOT_TAKEN, being_deleted, foreign, left_behind, of_tenant
@@ -79,12 +81,13 @@ REPLICATED = "a Capsule replication has applied the object: take it over with `c
 
 _TAKING = "the object keeps its UID, and counts as created from now on"
 
-TAKEN_OVER = "another instance manages the object: use another name, or delete that instance"
+TAKEN_OVER = "another instance manages the object: use another name, or delete that instance, which then hands the object over"
 """The message for an object that another parent manages through a field manager that both parents share."""
 
 OLD_KEYS = "it has keys that are no longer rendered, and an edit of the Template removes them too"
 
 _WAITING = "waiting until the object is deleted"
+_INSTALLED = "the CRD exists already, and only the instance that has created it updates it"
 _SKIPPED = "ConditionNotMet: apply skipped"
 
 UNKNOWN_POLICY = f"it is not deleted, because {DELETION_POLICY} is neither Delete nor Orphan: delete it if you do not need it"
@@ -124,6 +127,8 @@ def _decide_desired(item: Item, desired: Desired, owner: Owner) -> Decision:
         return _decide_absent(item, desired, owner)
     if owner.predecessor and (owner.predecessor.owns(desired, live) or (owner.manager in live.heirs and not item.held)):
         return _inherit(item, desired, live, owner.predecessor)
+    if is_installed_by_another(item, desired, live, owner):
+        return Decision(item, Verb.SKIP, Reason.CONDITION_NOT_MET, _INSTALLED)
     if not item.condition:
         return _decide_unmet_condition(item, desired, live, owner)
     return _decide_existing(item, desired, live, owner)
@@ -341,11 +346,9 @@ def after_delete(item: Item, owner: Owner) -> Decision:
 def _prune(item: Item, live: Live, owner: Owner) -> Decision:
     """Choose how to prune a managed object. A delete is pinned to this version, so it cannot miss a new annotation."""
     created = was_created(item, owner)
-    retention = live.retention if owner.traits.finalizes_targets else Retention.DELETE
-    if retention is Retention.INVALID:
+    if retention(item, live, owner) is Retention.INVALID:
         return Decision(item, Verb.ORPHAN, Reason.INVALID_DELETION_POLICY, UNKNOWN_POLICY, created=created)
-    orphans = item.record is not None and item.record.policy.deletion == Deletion.ORPHAN
-    if retention is Retention.KEEP or orphans:
+    if is_kept(item, owner):
         return Decision(item, Verb.ORPHAN, Reason.NOT_WANTED, created=created)
 
     if not created:

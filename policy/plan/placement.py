@@ -11,7 +11,7 @@ from apis.parts import item_key
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
-from policy.kube.contents import is_access, is_stateless
+from policy.kube.contents import CRD, is_access, is_stateless
 from policy.plan.item_edits import recorded_digest
 from policy.ssa.fields import at, steps
 from policy.ssa.lineage import NO_LINEAGE, Lineage
@@ -54,6 +54,7 @@ class Place:
     item: str = ""  # of `forEach`
     item_digest: str = ""
     in_waves: bool = False  # the parent has `spec.rollout`
+    instance: bool = False  # the parent is an instance of a Template
 
 
 def check_document(manifest: Manifest, source: str) -> Ref:
@@ -149,7 +150,7 @@ def place(
         cluster_scoped=not served.namespaced,
         unit=where.unit.key,
         tenant=where.unit.tenant,
-        policy=where.policy,
+        policy=replace(where.policy, deletion=Deletion.ORPHAN) if where.write_options.stays else where.policy,
         manifest=clean,
         digest=digest,
         sources=(where.source,),
@@ -164,6 +165,7 @@ def place(
         item=where.item,
         scope=_recorded_scope(ref, where),
         item_digest=where.item_digest and recorded_digest(where.item_digest, ref.key, digest, in_waves=where.in_waves),
+        templated=where.instance and (ref.group, ref.kind) == CRD and not where.write_options.crd_file,
         states_keep=_is_guarded(where) and is_stateless(ref.key),  # `release --delete` keeps the other kinds in any case
     )
 

@@ -69,6 +69,6 @@ def has_lost_ownership(live: Live, owner: Owner) -> bool:
 
 
 def is_taken_over(item: Item, owner: Owner) -> bool:
-    """Whether another existing parent manages the object with the same field manager. An apply would displace that parent."""
+    """Whether another existing parent manages the object with the same field manager, and does not offer it."""
     manager = field_manager(owner.manager)
-    return any(field_manager(hold.manager) == manager for hold in item.held)
+    return any(field_manager(hold.manager) == manager for hold in item.held if hold.manager not in item.offered_by)

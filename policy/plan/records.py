@@ -21,7 +21,7 @@ from policy.ssa.payload import Desired
 
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
 
-_RENDERING = ("unit", "tenant", "group_id", "item", "item_digest", "sharers", "scope", "basis", "generated")
+_RENDERING = ("unit", "tenant", "group_id", "item", "item_digest", "sharers", "scope", "basis", "generated", "templated")
 """The fields that a record takes from each rendering, even without an apply."""
 
 _RENDERED = attrgetter(*_RENDERING)
@@ -43,6 +43,7 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
         scope=desired.scope,
         basis=desired.basis,
         generated=desired.generated,
+        templated=desired.templated,
         policy=desired.policy.kept,
         original=desired.policy.creation is Creation.TAKE_OVER,  # the annotation TAKEN_FROM shows a later takeover
         account=account,
@@ -111,6 +112,7 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         scope=desired.scope,
         basis=desired.basis,
         generated=desired.generated,
+        templated=desired.templated,
         policy=desired.policy.kept,
         account=owner.account,
         uid=live.uid,

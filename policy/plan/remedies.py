@@ -14,7 +14,7 @@ TAKE = "set policy.creation: TakeOver to move it in from another tool and lose t
 
 NOT_TAKEN = (
     "another parent manages the object, and creation: TakeOver never takes from a parent: `copyhold explain` shows that parent; "
-    "remove the target there with deletion: Orphan, or set policy.creation: Merge to share the object"
+    "remove the target there, and it moves to this parent, or set policy.creation: Merge to share the object"
 )
 
 

@@ -13,7 +13,7 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import SHARED, Change, Record
-from policy.kube.contents import grants_access, has_data
+from policy.kube.contents import grants_access, has_data, has_values
 from policy.kube.timestamps import format_time, parse_time
 from policy.plan.changes import with_change, withdrawal
 from policy.plan.confirmations import is_confirmed
@@ -211,7 +211,8 @@ def _max_delay(claim: Claim, facts: Facts, key: Key) -> float:
     """Seconds for which a claim delays the deletion of a target of this parent."""
     if key in facts.people and claim.permitted is None:
         return 0.0  # each further dry run could take as long as a webhook's timeout
-    if key in facts.people or facts.blocks_namespace:
+    is_instance = not facts.parent.traits.has_groups  # it reads no subjects, and does not record which values are generated
+    if key in facts.people or facts.blocks_namespace or (is_instance and grants_access(key)):
         return SHORT_WAIT
     is_needed = has_data(facts.records.get(key)) or (claim.shares and not grants_access(key))
     if claim.permitted is None and is_needed:
@@ -220,5 +221,6 @@ def _max_delay(claim: Claim, facts: Facts, key: Key) -> float:
         return SHORT_WAIT
     if grants_access(key) and not claim.rendered:
         return SHORT_WAIT
-    is_limited = claim.tenant and not has_data(facts.records.get(key))
+    may_be_data = has_data(facts.records.get(key)) or (is_instance and has_values(key))
+    is_limited = claim.tenant and not may_be_data
     return LONG_WAIT if is_limited or not claim.named else inf

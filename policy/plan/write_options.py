@@ -6,6 +6,7 @@
 | `retain` or `owner` | first a patch of managedFields, so that dropped data keys and list entries are removed |
 | `ignore` | at these paths, only the fields that are still owned, so that another client's changes stay |
 | `owner` | the owner reference, if Copyhold created the object; nothing if the object has another controller |
+| `stays` | no owner reference; first a patch that removes an earlier one |
 | `yields` | first a patch that turns the named controller into a plain owner |
 | `policy.mergeLists` | the live lists with the parent's entries; first a patch for the lists that it no longer merges |
 """
@@ -19,6 +20,7 @@ from apis.intent import Deletion, WriteOptions
 from apis.meta import GROUP, LISTS_PREFIX, Manifest, text_at
 from apis.problems import Blocked, Conflict
 from apis.reasons import Reason
+from apis.stakater.marks import HELM_RESOURCE_POLICY
 from apis.values import value_class
 from policy.kube import velero
 from policy.plan.decide import Decision, Owner, Verb, to_apply
@@ -159,7 +161,7 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
         found = alone
 
     if desired.write_options.retain:
-        retained = without(extract(found, fields), tuple((name,) for name in data_fields(manifest)))
+        retained = _retained(decision, extract(found, fields), manifest)
         manifest = retain_fields(_without_added_metadata(retained, desired), manifest, desired.nulls)
         before += _removals(found, owner.manager, desired.nulls)
     if ignored := _ignored_paths(decision, desired):
@@ -183,6 +185,15 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     decision = replace(decision, created=created, reason=reason)
     shared = frozenset(path for path in wanted if not is_anothers(found, member(decision, owner), path))
     return PreparedApply(decision, body, tuple(pinned(found, before)), shared)
+
+
+def _retained(decision: Decision, applied: Manifest, manifest: Manifest) -> Manifest:
+    """The applied fields that stay if the manifest lacks them. Those that pass from another parent do not."""
+    if decision.item.offered_by:
+        return {}
+    dropped = (*((name,) for name in data_fields(manifest)), ("metadata", "annotations", HELM_RESOURCE_POLICY))
+    retained: Manifest = without(applied, dropped)
+    return retained
 
 
 def _with_spared(decision: Decision, desired: Desired, found: Manifest, fields: Manifest) -> Desired:
@@ -281,15 +292,17 @@ def _resolve_controller(decision: Decision, desired: Desired, found: Manifest) -
     if write_options.owner is None or controller is None:
         return decision.created, []
     if controller["uid"] == write_options.owner["uid"]:
-        return True, []
+        return True, without_owner(found, controller["uid"]) if write_options.stays else []
+    if decision.created and decision.item.offered_by:
+        return True, without_owner(found, controller["uid"])
     if _yields(write_options, controller):
         at = found["metadata"]["ownerReferences"].index(controller)
         return True, [{"op": "replace", "path": f"/metadata/ownerReferences/{at}/controller", "value": False}]
-    if not decision.created:
-        return False, []
+    if not decision.created or write_options.stays:
+        return decision.created, []
     message = (
         f"{decision.key}: metadata.ownerReferences: {controller['kind']} {controller['name']} is already its controller: "
-        "give the target another name, or remove that owner reference"
+        "give the target another name, or remove that owner reference; an instance hands the object over when it is deleted"
     )
     raise Blocked(Reason.CONTROLLER_TAKEN, message)
 

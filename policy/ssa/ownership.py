@@ -126,7 +126,7 @@ class Live:
     origins: tuple[Origin, ...] = field(default=(), compare=False)  # only if the object was read; the index omits them
     lists: bool = field(default=False, compare=False)  # only if it was read: any parent has merged entries into lists
     unguarded: bool = False  # it has origin annotations that any user may have written
-    retention: Retention = Retention.DELETE  # only v2 instances act on it
+    retention: Retention = Retention.DELETE  # only instances act on it
     generation: int = field(default=0, compare=False)  # only if the object was read or written; the index omits it
     replications: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `replication_of`
     foreign_reference: bool = field(default=False, compare=False)  # only if it was read: a non-parent client set `controller`

@@ -113,6 +113,7 @@ class Desired:
     item_digest: str = ""  # `Record.item_digest`
     sharers: str = ""  # `Record.sharers`
     scope: str = ""  # `Record.scope`
+    templated: bool = False  # `Record.templated`
 
     @property
     def part(self) -> str:
@@ -283,11 +284,10 @@ def payload(
     }
     if created and title.startswith(PERMIT_TITLE) and _is_disposable(desired):
         marked["labels"].setdefault(EXCLUDE_LABEL, "true")
-    if created and desired.write_options.owner is not None and not belongs_to_cluster(desired.key):
-        others = (
-            owner for owner in metadata.get("ownerReferences") or () if owner.get("uid") != desired.write_options.owner["uid"]
-        )
-        marked["ownerReferences"] = [*others, desired.write_options.owner]
+    controller = desired.write_options.owner
+    if created and controller is not None and not desired.write_options.stays and not belongs_to_cluster(desired.key):
+        others = (owner for owner in metadata.get("ownerReferences") or () if owner.get("uid") != controller["uid"])
+        marked["ownerReferences"] = [*others, controller]
     if uid:
         marked["uid"] = uid
     if version:

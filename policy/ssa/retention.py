@@ -1,4 +1,4 @@
-"""Reads the annotations that keep an object of a v2 instance in the cluster when the instance no longer wants it."""
+"""Reads the annotations that keep an object of an instance in the cluster when the instance no longer wants it."""
 
 from enum import StrEnum
 

@@ -21,6 +21,9 @@ KEPT_FOR = "keptFor"
 OFFLINE_FOR = "offlineFor"
 """Like `KEPT_FOR`, for the upgrade from a release that rendered charts without `lookup` and the cluster's capabilities."""
 
+REFERENCES_CHECKED = "referencesChecked"
+"""The status field of a v1 or legacy instance whose kept targets have no owner reference."""
+
 OLD_LISTS = (
     "parameters that list objects have the values of release 0.1.0, in which jsonPath .items is a list inside a list:"
     " the next edit of the Template or the instance ends that, so remove workarounds such as `index .parameters.x 0` with it"
@@ -37,6 +40,11 @@ def stays_closed(template: Manifest) -> bool:
     stored = Parent(TEMPLATE, template)
     first = has_condition(stored, "Valid") and not has_condition(stored, "ParametersValid")
     return has_empty_explicit(template) and (first or has_condition(stored, Reason.CLOSED_SINCE_UPGRADE))
+
+
+def needs_reference_check(parent: Parent) -> bool:
+    """Whether a release before 0.5.0 has applied the targets of a v1 or legacy instance."""
+    return "records" in parent.status and not parent.status.get(REFERENCES_CHECKED)
 
 
 def v1_kept_for(parent: Parent, template: Manifest | None) -> str | None:

@@ -4,7 +4,8 @@
 | --- | --- |
 | created, and either controlled by the instance or already terminating | none: garbage collection deletes it |
 | created and controlled, but another parent also manages it | Release, which drops the owner reference, so it is kept |
-| created and controlled, but the deletion orphans dependents | Orphan |
+| rendered by another parent | Skip HandoverPending, until that parent has taken it over |
+| created and controlled, but it is kept, or the deletion orphans dependents | Orphan |
 | created, with another controller or none | Orphan; this keeps cluster-scoped objects, which belong to the Template |
 | adopted | as for any parent: Release, or Orphan if the deletion orphans dependents |
 """
@@ -17,8 +18,11 @@ from policy.plan.decide import Decision, Verb
 from policy.plan.deletion import ORPHANING
 
 
-def leave(decision: Decision, parent: Parent) -> Decision | None:
-    """Adapt the planner's `decision` for one target of a deleted instance. None leaves the target to garbage collection."""
+def leave(decision: Decision, parent: Parent, *, waits: bool = False) -> Decision | None:
+    """Adapt the planner's `decision` for one target of a deleted instance. None leaves the target to garbage collection.
+
+    The instance `waits` if it hands over a target. That delays the garbage collection, so Copyhold deletes the others.
+    """
     live, record = decision.item.live, decision.item.record
     if live is None:
         return decision
@@ -29,4 +33,4 @@ def leave(decision: Decision, parent: Parent) -> Decision | None:
         return decision
     if live.controller != parent.uid or ORPHANING in parent.finalizers:
         return replace(decision, verb=Verb.ORPHAN, reason=Reason.NOT_WANTED)
-    return decision if decision.verb == Verb.RELEASE else None
+    return decision if decision.verb != Verb.REMOVE or waits else None

@@ -4,6 +4,7 @@ from apis.intent import Family, WriteOptions
 from apis.kind import Parent
 from apis.meta import Manifest, Ref
 from apis.stakater import LEGACY, VERSION
+from policy.ssa.retention import Retention, retention_of
 
 IGNORED = "multi-tenant-operator/ignore-resource-updates"
 """The label of a manifest whose target may be edited by others; its value does not matter."""
@@ -37,6 +38,11 @@ def write_options(
         salt=f"{template['metadata'].get('generation', 0)}/{parent.generation}" if ignored else "",
         once=not (parent.object.get("spec") or {}).get("sync"),
     )
+
+
+def stays(manifest: Manifest, *, crd_file: bool) -> bool:
+    """Whether a rendered object must outlive its instance."""
+    return crd_file or retention_of(manifest["metadata"]) is not Retention.DELETE
 
 
 def _owner(parent: Parent, template: Manifest, *, cluster_scoped: bool) -> Manifest:

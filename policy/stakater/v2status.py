@@ -113,6 +113,7 @@ class Summary:
     hooks: str = ""  # the message about the Helm hooks that are not applied
     deleting: bool = False  # the instance is being deleted
     terminating: tuple[str, ...] = ()  # a line for each pruned object that waits for another controller's finalizer
+    handovers: tuple[str, ...] = ()  # a line for each object that waits for another parent
     parameters: str = ""  # the message of ParametersValid if it is True
     unwatched: tuple[str, ...] | None = None  # the sources of parameters that are not watched; None if none is needed
     unwatched_outputs: tuple[str, ...] = ()  # the sources of outputs that are not watched
@@ -204,6 +205,8 @@ def _ready(summary: Summary) -> _Row:
         message = summarize(f"{len(summary.disposal)} resources could not be removed", list(summary.disposal.values()))
         return "Ready", "False", Reason.DELETION_BLOCKED if summary.deleting else Reason.DISPOSAL_FAILED, message
     waiting = f"; {still_terminating(summary.terminating)}" if summary.terminating else ""
+    if summary.handovers:
+        waiting += f"; {summarize(f'{len(summary.handovers)} resources are handed over', summary.handovers)}"
     return "Ready", "True", V2Reason.RECONCILED, f"reconciled {summary.count} resources{waiting}"
 
 
@@ -294,3 +297,9 @@ def undisposed(records: Mapping[Key, Record], leaving: Iterable[Key], kept: Call
         elif record.reason == Reason.DELETING and (finalizers := kept(key)):
             found[key] = f"{key}: finalizers block its deletion: {', '.join(finalizers)}"
     return found
+
+
+def handovers(records: Mapping[Key, Record]) -> dict[Key, str]:
+    """A line for each object that is kept for another parent."""
+    waiting = sorted(key for key, record in records.items() if record.reason == Reason.HANDOVER_PENDING)
+    return {key: f"{key}: {Reason.HANDOVER_PENDING}: {records[key].message}" for key in waiting}

@@ -17,6 +17,7 @@ SCOPE = {
     "policy.plan.sharers": "*",
     "policy.plan.decide": "decide _decide_unwanted after_delete _prune _stays_for_another _awaits_own_finalizer",
     "policy.plan.provenance": "is_managed restored_origin was_created has_lost_ownership is_taken_over",
+    "policy.plan.kept": "*",
     "policy.plan.precedence": "*",
     "policy.plan.ranking": "*",
     "policy.plan.records": "_settle_unwanted _never_created",

@@ -109,6 +109,15 @@ spec:
               renderingStored:
                 description: Whether Copyhold has stored a rendering of this instance, to keep its generated values.
                 type: boolean
+              referencesChecked:
+                description: Whether the objects that must outlive this instance have lost the owner references of releases
+                  before 0.5.0.
+                type: boolean
+              heirs:
+                description: The UIDs of the other resources that are expected to take over objects of this instance.
+                type: array
+                items:
+                  type: string
               size:
                 description: The number of targets.
                 type: integer

@@ -224,6 +224,11 @@ spec:
               renderingStored:
                 description: Whether Copyhold has stored a rendering of this instance, to keep its generated values.
                 type: boolean
+              heirs:
+                description: The UIDs of the other resources that are expected to take over objects of this instance.
+                type: array
+                items:
+                  type: string
               phase:
                 description: '`Ready` or `Failed`.'
                 type: string

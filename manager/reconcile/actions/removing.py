@@ -22,6 +22,7 @@ from manager.reconcile.ssa import (
     try_read,
 )
 from policy.plan.decide import Decision, Owner, Verb, after_delete
+from policy.plan.kept import is_kept, own_controller
 from policy.plan.left_behind import release_command
 from policy.plan.leftovers import UNKNOWN_FIELDS
 from policy.plan.records import settle
@@ -135,6 +136,8 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     former_owners = decision.former_owners
     if decision.verb == Verb.ORPHAN and not owner.traits.in_controller:
         former_owners |= {owner.parent}
+    if is_kept(decision.item, owner):
+        former_owners |= {own_controller(found, owner)}
     for reference in reversed(found["metadata"].get("ownerReferences") or ()):
         if reference["uid"] in former_owners:  # the garbage collector would delete the target with that owner
             operations += without_owner(found, reference["uid"])
@@ -156,5 +159,5 @@ def _orphan_label(found: Manifest) -> list[Manifest]:
 def _check_as_planned(key: Key, planned: Live, found: Live, owner: Owner) -> None:
     if found.uid != planned.uid:
         raise Stale(f"{key} was replaced while it was being orphaned")
-    if owner.traits.finalizes_targets and found.retention != planned.retention:
+    if not owner.native and found.retention != planned.retention:
         raise Stale(f"the deletion policy of {key} changed after it was planned")

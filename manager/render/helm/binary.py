@@ -180,7 +180,12 @@ def _written_output(folder: str, printed: bytes, bound: int) -> bytes:
         raise _OutputTooLarge
     order = {line: number for number, line in enumerate(dict.fromkeys(printed.splitlines()))}
     files.sort(key=lambda path: order.get(b"wrote " + bytes(path.relative_to(folder)), len(order)))
-    return b"".join(path.read_bytes() for path in files)
+    return b"".join(_with_own_headers(path.read_bytes(), bytes(path.relative_to(Path(folder, _OUTPUT_DIR)))) for path in files)
+
+
+def _with_own_headers(text: bytes, name: bytes) -> bytes:
+    """A file in `crds/` may itself be output of helm. Its comments must not pass for the start of the templates."""
+    return re.sub(rb"(?m)^---\n# Source: (?!%b$)" % re.escape(name), b"---\n# From: ", text)
 
 
 def _write_private(path: Path, text: str) -> None:

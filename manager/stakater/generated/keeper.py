@@ -20,6 +20,7 @@ from manager.kube.capabilities import CapabilityReader
 from manager.reconcile.plan_context import PlanContext
 from manager.reconcile.rendered import GeneratedValues
 from manager.reconcile.sources import Inputs
+from manager.reconcile.succession import offering
 from manager.render.documents import Document
 from manager.stakater.generated.objects import OwnObjects
 from manager.stakater.generated.probing import ChartProbe, probe_template
@@ -29,7 +30,7 @@ from manager.stakater.generated.threads import Lane
 from manager.stakater.library import library
 from policy.kube.capabilities import Capabilities
 from policy.record_index import RecordIndex
-from policy.ssa.ownership import observe
+from policy.ssa.ownership import may_exist, observe
 from policy.ssa.paths import parse
 from policy.stakater.generated.added_keys import AddedKeys
 from policy.stakater.generated.changes import (
@@ -161,7 +162,8 @@ class Keeper:
         if not any(live.values()):
             return replace(rendering, restores={}), live
 
-        rule = LiveValues(self.inputs.parent, self.records, self.plan_ctx.exists, rendering, own.namespace, self.now)
+        offered = frozenset([key for key, manifest in live.items() if manifest and await self._is_offered(key, manifest)])
+        rule = LiveValues(self.inputs.parent, self.records, self.plan_ctx.exists, rendering, own.namespace, self.now, offered)
         if rendering.objects != own.stored:
             added_keys = AddedKeys(rule, own.stored, live, self.kept)
             rendering = replace(rendering, objects=await self._lane.run(added_keys.keep))
@@ -173,9 +175,16 @@ class Keeper:
             rendering = replace(rendering, previous_inputs="", previous_objects=())
         return replace(rendering, objects=objects, restores=restores), live
 
+    async def _is_offered(self, key: Key, live: Manifest) -> bool:
+        """Whether the object has other parents, and all of them hand it over to this instance."""
+        parent = self.inputs.parent
+        others = [hold for hold in observe(live).others(parent.manager) if may_exist(hold.manager, self.plan_ctx.exists)]
+        return bool(others) and len(await offering(self.plan_ctx, parent, key, others)) == len(others)
+
 
 def _document(item: RenderedObject) -> Document:
-    return Document(item.manifest, item.source, write_options=WriteOptions(generated=bool(item.fields), secret=item.quotes_value))
+    options = WriteOptions(generated=bool(item.fields), secret=item.quotes_value, crd_file=item.crd_file)
+    return Document(item.manifest, item.source, write_options=options)
 
 
 async def _ignores_capabilities(

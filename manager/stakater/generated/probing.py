@@ -30,7 +30,7 @@ SETTLING_RUNS = 2
 
 
 def _objects(output: Output) -> Objects:
-    return tuple(RenderedObject(document.manifest, document.source) for document in output[0])
+    return tuple(RenderedObject(each.manifest, each.source, crd_file=each.write_options.crd_file) for each in output[0])
 
 
 async def probe_template(source: GoSource, namespace: str, lane: Lane) -> Objects:

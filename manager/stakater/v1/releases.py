@@ -11,6 +11,7 @@ from manager.reconcile.plan_context import PlanContext
 from manager.render.documents import ChartJob, ChartTexts, Document
 from manager.render.helm.api_stub import Lookup
 from manager.render.helm.chart import ChartRef, Release
+from manager.stakater.chart_output import parse_chart
 from manager.stakater.errors import with_reason
 from manager.stakater.generated.keeper import Keeper
 from manager.stakater.generated.sources import ChartSource, Output, chart_basis
@@ -64,9 +65,11 @@ async def _render_chart(
 
 async def _installed_documents(plan_ctx: PlanContext, output: str) -> list[Document]:
     """Keep only the objects that helm would install. Other hooks would run immediately, at the wrong time."""
-    (answer,) = await plan_ctx.renderer.manifests([output], "helm")
-    if not isinstance(answer, Problem):
-        answer = objects([document for document in answer if installs(document.manifest)])
+    try:
+        crds, templates = await parse_chart(plan_ctx.renderer, output)
+    except Problem as problem:
+        raise with_reason(problem, Reason.HELM_FAILED) from problem
+    answer = objects([*crds, *(document for document in templates if installs(document.manifest))])
     if isinstance(answer, Problem):
         raise with_reason(answer, Reason.HELM_FAILED)
     return answer

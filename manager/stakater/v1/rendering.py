@@ -22,7 +22,7 @@ from manager.stakater.v1.sources import SourceObjects
 from manager.stakater.v1.texts import gotemplates, manifests
 from policy.stakater.frozen import may_freeze
 from policy.stakater.upgrade import former_texts, v1_kept_for
-from policy.stakater.v1write_options import write_options
+from policy.stakater.v1write_options import stays, write_options
 from policy.tenancy import Unit
 
 
@@ -106,9 +106,11 @@ def _rendered_instance(
         scoped = (manifest["apiVersion"], manifest["kind"]) in wide
         how = write_options(manifest, inputs.parent, one.chosen.manifest, cluster_scoped=scoped, retain=retain)
         given = document.write_options
+        how = replace(how, crd_file=given.crd_file, stays=retain and stays(manifest, crd_file=given.crd_file))
         return replace(document, write_options=replace(how, spared=spared, generated=given.generated, secret=given.secret))
 
     # A copy follows its source, so that a key that was removed there, such as a revoked password, is removed here too.
+    # The annotations of the source do not keep it.
     documents = [written(document, retain=True) for document in rendered]
     documents += [written(document, retain=False) for document in mapped.documents]
     parameters = [ResolvedParameter(name, value) for name, value in one.chosen.given.items()]

@@ -13,11 +13,11 @@ from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Record
 from manager.reconcile.rendered import MappedObject, RenderedInstance
-from manager.reconcile.status import StatusInput, condition, conditions, failed_to, line
+from manager.reconcile.status import StatusInput, condition, conditions, failed_to, heirs, line
 from manager.stakater.generated.report import rendering_fields, warnings
 from policy.stakater.frozen import frozen_namespaces
 from policy.stakater.hashes import manifests_hash, mapping_hash
-from policy.stakater.upgrade import KEPT_FOR, v1_kept_for
+from policy.stakater.upgrade import KEPT_FOR, REFERENCES_CHECKED, needs_reference_check, v1_kept_for
 from policy.stakater.v1status import (
     Entries,
     UnitStatus,
@@ -41,6 +41,10 @@ def report(standing: StatusInput) -> Manifest:
     seen = _group_by_namespace(standing)
     status = _namespaced_status(seen) if standing.parent.kind.namespaced else _cluster_scoped_status(seen)
     status |= rendering_fields(standing.parent, rendered)
+    if not needs_reference_check(standing.parent):
+        status[REFERENCES_CHECKED] = True
+    if awaited := heirs(standing.records):
+        status["heirs"] = awaited
     kept = v1_kept_for(standing.parent, next((made.template for made in rendered), None))
     return status if kept is None else status | {KEPT_FOR: kept}
 

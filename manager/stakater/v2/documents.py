@@ -15,6 +15,7 @@ from manager.render.helm.chart import ChartRef
 from manager.render.helm.charts import Charts
 from manager.render.output import RenderedText
 from manager.render.pool import Renderer
+from manager.stakater.chart_output import parse_chart
 from manager.stakater.errors import with_reason
 from manager.stakater.generated.sources import ChartSource, GoSource, Output, chart_basis, go_basis
 from manager.stakater.library import Library
@@ -23,7 +24,7 @@ from policy.kube.capabilities import Capabilities
 from policy.plan.placement import check_document
 from policy.ssa.payload import digest_of
 from policy.stakater.generated.stored import Basis
-from policy.stakater.hooks import crd_files, hook_ref, is_hook
+from policy.stakater.hooks import hook_ref, is_hook
 
 MOST = 500
 """The maximum number of objects of one instance. The status cannot list more, and an unlisted one could not be pruned."""
@@ -80,11 +81,9 @@ class Engines:
         return await self.keep(GoSource(go_basis(job, dict(context.parameters), text), output, render))
 
     async def _chart_output(self, text: str) -> Output:
-        found = await self._parse(text, "helm")
-        annotated = any(is_hook(one.manifest) and one.manifest.get("kind") == "CustomResourceDefinition" for one in found)
-        crds = len(await self._parse(crd_files(text), "helm")) if annotated else 0
-        hooks = tuple(hook_ref(one.manifest) for one in found[crds:] if is_hook(one.manifest))
-        return _check_documents([*found[:crds], *(one for one in found[crds:] if not is_hook(one.manifest))]), hooks
+        crds, templates = await parse_chart(self.renderer, text)
+        hooks = tuple(hook_ref(one.manifest) for one in templates if is_hook(one.manifest))
+        return _check_documents([*crds, *(one for one in templates if not is_hook(one.manifest))]), hooks
 
     async def _parse(self, text: str, title: str) -> list[Document]:
         (found,) = await self.renderer.manifests([text], title)

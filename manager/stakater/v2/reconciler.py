@@ -52,6 +52,7 @@ from policy.stakater.v2status import (
     StageFailure,
     Summary,
     failure_of,
+    handovers,
     line,
     not_applied,
     still_terminating,
@@ -180,7 +181,9 @@ class _Reconcile:
 
     def _is_applied(self, key: Key) -> bool:
         record = self.state.records.get(key)
-        return record is not None and record.ok and bool(record.uid) and record.reason != Reason.TERMINATING
+        if record is None or not record.ok:
+            return False
+        return record.reason == Reason.CONDITION_NOT_MET or (bool(record.uid) and record.reason != Reason.TERMINATING)
 
     async def finalize(self) -> None:
         """Prune all targets of a deleted instance, found in the inventory or by their labels. Then remove the finalizer."""
@@ -196,7 +199,7 @@ class _Reconcile:
             self.ctx.observer.event(state.parent, "Normal", Reason.TERMINATING, still_terminating(terminating.values()))
         self._forget_deleted()
         if state.records:
-            disposal = self._removal_failures(state.records)
+            disposal = {**self._removal_failures(state.records), **handovers(state.records)}
             self.result.requeue_after(WHOLE, SLOW_RETRY_DELAY)
             await (self._write(self._summary(disposal=disposal, deleting=True)) if disposal else self._save_inventory())
             return
@@ -232,6 +235,7 @@ class _Reconcile:
             clean=not left,
             disposal=disposal,
             terminating=tuple(self._removal_failures(deleted).values()),
+            handovers=tuple(handovers(self.state.records).values()),
             outputs=back.failures,
             unwatched=unwatched,
             unwatched_outputs=unwatched_outputs,

@@ -114,6 +114,7 @@ async def _documents(
             write_options=replace(
                 write_options(spec.sync, secret=context.secret or document.write_options.secret, manifest=document.manifest),
                 generated=document.write_options.generated,
+                crd_file=document.write_options.crd_file,
             ),
         )
         for document in documents

@@ -44,6 +44,7 @@ class RenderedObject:
     source: str = ""
     fields: tuple[GeneratedField, ...] = ()
     once: bool = False  # a Secret that the chart renders only while it is missing
+    crd_file: bool = False  # `WriteOptions.crd_file`
 
     @property
     def has_generated_name(self) -> bool:

@@ -11,6 +11,7 @@ from apis.meta import Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
 from policy.kube.capabilities import Capabilities, ServedKind
+from policy.kube.contents import CRD
 from policy.stakater.generated.fields import GeneratedField, Objects, RenderedObject
 
 MAX_BYTES = 1_000_000
@@ -88,4 +89,5 @@ def _object(stored: dict[str, Any]) -> RenderedObject:
         GeneratedField(tuple(path), derived, volatile, tuple(words), doubtful)
         for path, derived, volatile, words, doubtful in stored["fields"]
     )
-    return RenderedObject(stored["manifest"], stored["source"], fields, stored.get("once", False))
+    crd_file = stored.get("crd_file", stored["manifest"].get("kind") == CRD[1])  # release 0.4.0 did not store it
+    return RenderedObject(stored["manifest"], stored["source"], fields, stored.get("once", False), crd_file)

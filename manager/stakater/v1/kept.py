@@ -1,0 +1,46 @@
+"""Removes the owner references that releases before 0.5.0 have set on the targets that must outlive their instance."""
+
+import structlog
+
+from apis.problems import Problem
+from manager.common.pacing import gathered
+from manager.reconcile.context import ReconcileContext
+from manager.reconcile.plan_context import PlanRequest
+from manager.reconcile.planner import propose_nothing
+from manager.reconcile.ssa import patch, read_unchanged_metadata
+from manager.reconcile.state import ParentState
+from policy.plan.decide import Decision, Owner
+from policy.plan.kept import is_kept, own_controller
+from policy.ssa.entries import pinned
+from policy.ssa.ownership import without_owner
+from policy.stakater.upgrade import REFERENCES_CHECKED, needs_reference_check
+
+log = structlog.get_logger("copyhold")
+
+
+async def disown_kept(ctx: ReconcileContext, state: ParentState) -> None:
+    """Check each target once, also in frozen namespaces. After a failure, the next reconcile repeats the check."""
+    parent = state.parent
+    if not needs_reference_check(parent):
+        return
+    created = {key: record for key, record in state.records.items() if record.created}
+    plan = (await propose_nothing(ctx.scheduler.plan_context(parent), parent, created, PlanRequest(ctx.clock.now()))).plan
+    if all(await gathered(_disown(ctx, plan.owner, decision) for decision in plan.decisions)):
+        state.inventory.see(parent)
+        await state.inventory.amend({REFERENCES_CHECKED: True})
+        state.use_saved_parent()
+
+
+async def _disown(ctx: ReconcileContext, owner: Owner, decision: Decision) -> bool:
+    """Returns False if the target could not be checked."""
+    item = decision.item
+    try:
+        if isinstance(item.condition, Problem) and not item.known:
+            raise item.condition
+        if item.live is not None and item.live.controller and is_kept(item, owner):
+            found = await read_unchanged_metadata(ctx.cluster, owner, decision)
+            await patch(ctx.cluster, owner, decision, pinned(found, without_owner(found, own_controller(found, owner))))
+    except Problem as problem:
+        log.warning("owner reference not checked", target=str(item.key), reason=str(problem.reason), message=str(problem))
+        return False
+    return True

@@ -1,0 +1,147 @@
+"""An object moves between an instance and any other parent with its UID."""
+
+from dataclasses import dataclass
+
+import pytest
+import yaml
+
+from tests.scenario.stakater.generated.database import Database
+from tests.scenario.stakater.test_kept import exists
+from tests.support.api import Manifest, eventually, ref
+from tests.support.crds import conditions_of
+from tests.support.edits import BINDING
+from tests.support.stage import config_map, group
+from tests.support.templates import LEGACY, OUTPUT_FINALIZER, V1, TemplateStage, labelled
+
+EVERYTHING = [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}]
+CLAIM = ref("v1", "PersistentVolumeClaim", "data") | {
+    "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+}
+INSTANCES = ("v1", "legacy", "cluster", "v2", "strict")
+POLICIES = {"global": {}, "taking": {"creation": "TakeOver", "confirmDeletion": True}}
+
+
+@dataclass
+class Team:
+    """Creates parents of every kind for one namespace."""
+
+    stage: TemplateStage
+
+    def __post_init__(self):
+        self.space = self.stage.namespace("space", self.stage.tenant(), of=self.stage.mark)
+        self.stage.grant(self.stage.service_account("default", self.space), EVERYTHING, self.space)
+        self.templates = {}
+
+    def parent(self, kind, word, *targets, sync=True):
+        stage = self.stage
+        if kind in POLICIES:
+            return stage.global_resource(word, group(*map(self.at, targets), policy=POLICIES[kind]), scope="None")
+        if kind == "tenant":
+            return stage.tenant_resource(word, self.space, group(*targets))
+        if kind in ("v2", "strict"):
+            mode = "strict" if kind == "strict" else "revert" if sync else "off"
+            self.templates[word] = stage.v2_template(word, self.space, yaml.safe_dump_all(targets), sync={"mode": mode})
+            return stage.v2_instance(word, self.templates[word], self.space)
+        self.templates[word] = stage.template(word, *targets, group=LEGACY if kind == "legacy" else V1)
+        if kind == "cluster":
+            return stage.cluster_instance(word, self.templates[word], labelled(of=stage.mark), sync=sync)
+        return stage.instance(word, self.templates[word], self.space, sync=sync)
+
+    def render_only(self, word, *targets):
+        template = self.templates[word]
+        if "spec" in template:
+            self.stage.edit(template, gotemplate=yaml.safe_dump_all(targets))
+        else:
+            self.stage.retext(template, *targets)
+
+    def at(self, target) -> Manifest:
+        return target | {"metadata": target["metadata"] | {"namespace": self.space}}
+
+    def live(self, target):
+        found = self.stage.read(self.at(target))
+        assert "deletionTimestamp" not in found["metadata"]
+        return found
+
+    def settled(self, parent):
+        """Wait until the parent is Ready or has failed."""
+        eventually(lambda: (ready := conditions_of(self.stage.read(parent)).get("Ready")) and ready["status"] != "Unknown")
+
+
+@pytest.fixture
+def team(stage):
+    made = Team(stage)
+    stage.manager(patience=0)
+    return made
+
+
+def settings(**data):
+    return config_map("settings", data)
+
+
+MOVES = [(old, new) for old in INSTANCES for new in (*INSTANCES, *POLICIES, "tenant")]
+MAIN = [("v1", "v1"), ("v2", "v2"), ("cluster", "taking"), ("v2", "global")]
+
+
+def marks(move, how):
+    if move in MAIN:
+        return [pytest.mark.essential] + ([pytest.mark.e2e] if how == "edit" else [])
+    return [pytest.mark.soak]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "how"), [pytest.param(*move, how, marks=marks(move, how)) for move in MOVES for how in ("delete", "edit")]
+)
+def test_a_claim_moves_from_an_instance_with_its_uid(stage, team, old, new, how):
+    first = team.parent(old, "old", CLAIM, settings(a="1", old="1"), BINDING, sync=how == "edit")
+    stage.ready(first)
+    uids = [team.live(target)["metadata"]["uid"] for target in (CLAIM, settings())]
+    second = team.parent(new, "new", CLAIM, settings(a="1", new="1"))
+    team.settled(second)
+
+    if how == "delete":
+        stage.delete(first)
+        stage.gone(first)
+    else:
+        team.render_only("old", config_map("other"))
+    stage.gone(team.at(BINDING))
+    stage.ready(second)
+    for target in (CLAIM, settings()):
+        eventually(lambda target=target: first["metadata"]["uid"] not in str(team.live(target)))
+    stage.managers[-1].idle()
+    assert [team.live(target)["metadata"]["uid"] for target in (CLAIM, settings())] == uids
+    assert team.live(settings())["data"] == {"a": "1", "new": "1"}
+    assert (OUTPUT_FINALIZER in str(team.live(CLAIM))) == (new in ("v2", "strict"))
+
+    if new in ("global", "tenant") or new == old:
+        stage.api.delete(second).expect(200, 202)
+        stage.gone(team.at(settings()))
+
+
+@pytest.mark.parametrize("kind", ["v1", "v2"])
+def test_a_deleted_instance_names_the_parent_that_it_waits_for_and_ends_its_access(stage, team, kind):
+    first = team.parent(kind, "old", CLAIM, BINDING)
+    stage.ready(first)
+    second = stage.tenant_resource("new", team.space, group(CLAIM), cordoned=True)
+    team.settled(second)
+    stage.api.delete(first).expect(200, 202)
+    stage.gone(team.at(BINDING))
+    stage.becomes(first, lambda live: f"{second['metadata']['name']} takes it over" in str(live["status"]["conditions"]))
+    team.live(CLAIM)
+
+    stage.delete(second)
+    stage.gone(first)
+    eventually(lambda: not exists(stage, team.at(CLAIM)))
+
+
+@pytest.mark.parametrize("kind", ["v1", "v2"])
+def test_a_renamed_instance_keeps_its_generated_password(stage, kind):
+    stage.manager(patience=0)
+    database = Database(stage, kind).install()
+    before, first = database.content(), database.instance
+    renamed = ref(first["apiVersion"], first["kind"], stage.name("renamed"), database.space)
+    database.instance = stage.create(renamed | {"spec": first["spec"]})
+    stage.becomes(renamed, lambda live: conditions_of(live).get("Ready", {}).get("status") == "False")
+    stage.delete(first)
+    stage.gone(first)
+    stage.ready(database.instance)
+    assert database.content() == before
