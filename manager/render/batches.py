@@ -21,8 +21,12 @@ from manager.render.process import Ended, Overran
 
 PROBLEMS: Mapping[str, type[Problem]] = {"Invalid": Invalid, "Blocked": Blocked}
 
-TRIED = 2  # after this many jobs of a group exceed a limit, its remaining jobs get the same error
+TRIED = 2  # after this many jobs of a group exceed the time limit, its remaining jobs are skipped
 TRIED_ITEMS = 8  # the same for the items of `forEach`; TRIED then applies to each namespace
+
+_SKIPPED = (
+    "rendering was skipped, because it took longer than the time limit for other namespaces or items: simplify the templates"
+)
 
 
 class Batches:
@@ -88,21 +92,22 @@ class Batches:
     async def _one_by_one(
         self, items: Sequence[Any], request: Callable[[Sequence[Any]], Manifest], kin: Callable[[Any], Any], needs: str
     ) -> list[Any]:
-        """Retry each item alone, once. A group that keeps exceeding a limit is not retried for every namespace."""
-        verdicts: dict[int, list[tuple[str, Problem]]] = {}
+        """Retry each item alone, once. A group that keeps exceeding the time limit is not retried for every namespace."""
+        overruns: dict[int, list[str]] = {}  # the namespaces of the items, by group
         answers: list[Any] = []
         for item in items:
-            failed = verdicts.setdefault(id(kin(item)), [])
+            slow = overruns.setdefault(id(kin(item)), [])
             origin = _item_namespace(item)
-            if len(failed) >= TRIED_ITEMS or sum(namespace == origin for namespace, _ in failed) >= TRIED:
-                answers.append(failed[-1][1])
+            if len(slow) >= TRIED_ITEMS or slow.count(origin) >= TRIED:
+                answers.append(Invalid(Reason.RENDER_FAILED, _SKIPPED))
                 continue
             try:
                 answers.append(as_problem((await self._dispatcher.ask(orjson.dumps(request([item])), needs))[0]))
             except (Ended, Overran) as reason:
                 self._restarted(restart_cause(reason))
                 answers.append(worker_failure(reason, self._limits))
-                failed.append((origin, answers[-1]))
+                if isinstance(reason, Overran):
+                    slow.append(origin)
         return answers
 
 
@@ -136,8 +141,10 @@ def worker_failure(reason: Exception, limits: wire.WorkerLimits) -> Invalid:
     """The error of a job that has stopped two workers."""
     if isinstance(reason, Overran):
         return Invalid(Reason.RENDER_FAILED, f"rendering took longer than {reason.bound:.2g} s twice: simplify the templates")
-    memory = limits.memory // wire.MIB
-    return Invalid(Reason.RENDER_FAILED, f"the render worker stopped twice: a template may use at most {memory} MiB")
+    cause = f"possibly at its limit of {limits.memory // wire.MIB} MiB or of {limits.cpu} s of CPU time"
+    return Invalid(
+        Reason.RENDER_FAILED, f"the render worker stopped twice, {cause}: simplify the templates, or reduce their inputs"
+    )
 
 
 def _too_large(limits: wire.WorkerLimits) -> Invalid:

@@ -45,7 +45,9 @@ def tojson(value: Any) -> CheckedText:
     try:
         # orjson treats tainted strings as non-string keys.
         written = orjson.dumps(value, default=_iterable_to_list, option=orjson.OPT_NON_STR_KEYS).decode()
-    except orjson.JSONEncodeError:
+    except orjson.JSONEncodeError as error:
+        if isinstance(error.__cause__, UndefinedError | BadArguments):  # from a missing value, or from a filter such as `map`
+            raise error.__cause__ from None
         raise BadArguments("tojson: JSON cannot represent this value") from None
     written = _NOT_YAML.sub(lambda found: f"\\u{ord(found[0]):04x}", written)
     return CheckedText(written, (Slot(written, json=written) if written[0] in '"[{' else written,))

@@ -84,7 +84,8 @@ def supervised(
         if supervisor.stopped_as_long:
             return wire.LONG
         exceeded = isinstance(problem, _OverLimit)
-        return {"failure": problem.message, "exceeded": exceeded, "repeatable": exceeded or supervisor.budget.repeatable}
+        message = wire.encodable(problem.message)
+        return {"failure": message, "exceeded": exceeded, "repeatable": exceeded or supervisor.budget.repeatable}
 
 
 class _OverLimit(Invalid):

@@ -37,6 +37,7 @@ Variables = Mapping[str, Any]
 _METHODS = frozenset(dir(dict))
 _NO_FUNCTION = re.compile(r"No (filter|test) named '([\w.]+)'")
 _DELIMITER = re.compile(r"\{[{%]|" + COMMENT)
+_SURROGATE = re.compile(r"[\ud800-\udfff]")
 
 
 class Failed(Exception):
@@ -273,25 +274,30 @@ class CompiledTemplate:
     names: frozenset[str]
     _template: Template
 
-    def value(self, variables: Variables, inputs: int = 0) -> Any:
+    def value(self, variables: Variables, inputs: int = 0, convert: Callable[[Any], Any] = lambda result: result) -> Any:
         """Return the typed value of a single expression, or else the text. `variables` must include `GLOBALS`. Raises Failed.
 
         The text may exceed its limit by `inputs`, the size of the objects that the template reads.
+        `convert` is applied to the result. Filters such as `map` run only when their result is read, so they can fail there.
         """
         try:
             context = self._template.new_context(variables, shared=True)  # type: ignore[arg-type]
-            if not self.whole:
-                return self._text(context, inputs)
-            for _ in self._template.root_render_func(context):
-                pass
-            result = context.vars["result"]
-            return str(result) if isinstance(result, Undefined) else result
+            result = self._expression(context) if self.whole else self._text(context, inputs)
+            if isinstance(result, str) and not result.isascii() and _SURROGATE.search(result):
+                raise Failed("the text has half of a surrogate pair, which is not a character: write the character itself")
+            return convert(result)
         except Failed as failure:
             raise Failed(failure.message, failure.line or self._line(failure.__traceback__)) from None
         except Exception as error:
             # A template can raise any Python exception, and its text may quote a value.
             line = self._line(error.__traceback__) or 1
             raise Failed(_reason(error, self.source, variables, line), line) from None
+
+    def _expression(self, context: Context) -> Any:
+        for _ in self._template.root_render_func(context):
+            pass
+        result = context.vars["result"]
+        return str(result) if isinstance(result, Undefined) else result
 
     def _text(self, context: Context, inputs: int) -> str:
         pieces, size = [], 0
@@ -358,7 +364,7 @@ def _compile(source: str, environment: ValueEnvironment, known: Names, *, typed:
         raise _syntax_error(str(error)) from None
     except (RecursionError, SyntaxError, MemoryError):
         raise _syntax_error("the template is nested too deeply") from None  # SyntaxError: Python's own limit of nested blocks
-    except AssertionError:
+    except Exception:  # such as a number with more digits than Python converts
         raise _syntax_error("the template engine cannot compile this construct") from None
     return CompiledTemplate(source, expression is not None, frozenset(names), template)
 

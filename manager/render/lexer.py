@@ -1,14 +1,15 @@
-"""Jinja2's lexer, changed so that it keeps two things in scripts and configuration files that it would otherwise drop.
+"""Jinja2's lexer, changed so that it keeps what scripts and configuration files contain.
 
 - `{#` opens no comment in the shell's `${#files[@]}` and `${#}`, or in a single word such as Zabbix's `{#IFNAME}`.
 - Carriage returns are kept. Jinja2 converts every line ending to `\\n`.
+- In a string, an escaped surrogate pair is one character, as in JSON.
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from jinja2 import Environment, TemplateSyntaxError
-from jinja2.lexer import TOKEN_COMMENT_BEGIN, Lexer
+from jinja2.lexer import TOKEN_COMMENT_BEGIN, TOKEN_STRING, Lexer, Token
 
 COMMENT = r"(?<!\$)\{#(?![\w.:-]+\})"
 """The pattern for the start of a comment."""
@@ -43,5 +44,16 @@ class ScriptLexer(Lexer):
         for line, token, value in super().tokeniter(source.replace("\r", substitute), name, filename, state):
             yield line, token, value.replace(substitute, "\r")
 
+    def wrap(
+        self, stream: Iterable[tuple[int, str, str]], name: str | None = None, filename: str | None = None
+    ) -> Iterator[Token]:
+        """The tokens with their values."""
+        for token in super().wrap(stream, name, filename):
+            yield token._replace(value=_join_surrogates(token.value)) if token.type == TOKEN_STRING else token
+
     def _normalize_newlines(self, value: str) -> str:
         return value
+
+
+def _join_surrogates(text: str) -> str:
+    return text.encode("utf-16-le", "surrogatepass").decode("utf-16-le", "surrogatepass")

@@ -2,9 +2,12 @@
 
 import math
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
+
+from jinja2 import Undefined
 
 from apis.problems import Invalid
 from apis.reasons import Reason
@@ -109,7 +112,7 @@ class Run:
         if isinstance(node, Static):
             return node.value
         if isinstance(node, Leaf):
-            return self._value(node, path)
+            return self._evaluate(node, partial(self._value, node, path))
         if isinstance(node, ListNode):
             return [self.render(item, (*path, index)) for index, item in enumerate(node.items)]
         made: Tree = {}
@@ -122,32 +125,24 @@ class Run:
 
     def string(self, leaf: Leaf) -> str:
         """Render a leaf as a string, with the JSON spelling for other scalars. Raises Invalid."""
-        try:
-            return str.__str__(jinja.to_text(self._evaluate(leaf)))
-        except functions.BadArguments:
-            advice = jinja.name_advice(leaf.template.source) or "the value must be a string, not a map or a list"
-            raise Invalid(Reason.RENDER_FAILED, f"{leaf.place}: {advice}") from None
+        return str(self._evaluate(leaf, partial(_string, leaf)))
 
-    def _evaluate(self, leaf: Leaf) -> Any:
+    def _evaluate(self, leaf: Leaf, convert: Callable[[Any], Any]) -> Any:
         if warnings := self.variables.get(template_warnings.VARIABLE):
             warnings.field = leaf.place
         try:
-            return leaf.template.value(self.variables)
+            return leaf.template.value(self.variables, convert=convert)
         except Failed as failure:
             raise invalid(leaf.place, failure) from None
 
-    def _value(self, leaf: Leaf, path: Path) -> Any:
-        value = self._evaluate(leaf)
+    def _value(self, leaf: Leaf, path: Path, value: Any) -> Any:
         if type(value) is str:
             return value
         if isinstance(value, dict) and jinja.name_advice(leaf.template.source):
             if path[:1] == ("metadata",) and len(path) > 1:
-                return self.string(leaf)  # raises
+                return _string(leaf, value)  # raises
             self.scalars.append(path)  # the schema decides whether an object is allowed there
-        try:
-            return self._plain(value, path)
-        except Failed as failure:
-            raise invalid(leaf.place, failure) from None
+        return self._plain(value, path)
 
     def _plain(self, value: Any, path: Path, depth: int = 0) -> Any:
         """Convert the result of an expression to JSON. Values are counted, because a list can contain another many times."""
@@ -174,7 +169,16 @@ class Run:
             return {str.__str__(key): self._plain(item, (*path, str(key)), depth + 1) for key, item in value.items()}
         if isinstance(value, list | tuple | Iterator) or type(value).__name__ in ("dict_keys", "dict_values", "dict_items"):
             return [self._plain(item, (*path, index), depth + 1) for index, item in enumerate(value)]
+        if isinstance(value, Undefined):
+            return str(value)  # raises
         raise Failed("the expression returns a function or an object of the template engine, not data")
+
+
+def _string(leaf: Leaf, value: Any) -> str:
+    try:
+        return str.__str__(jinja.to_text(value))
+    except functions.BadArguments:
+        raise Failed(jinja.name_advice(leaf.template.source) or "the value must be a string, not a map or a list") from None
 
 
 def leaves(node: Node) -> Iterator[Leaf]:

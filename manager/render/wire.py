@@ -58,6 +58,11 @@ def length(size: int) -> bytes:
     return size.to_bytes(HEADER, "big")
 
 
+def encodable(message: str) -> str:
+    """The message with an escape sequence for each character that UTF-8 cannot represent."""
+    return message.encode(errors="backslashreplace").decode()
+
+
 def environment(libraries: Iterable[str]) -> dict[str, str]:
     """Return the whole environment of a child process. PYTHONPATH names Copyhold and its libraries if Python needs that."""
     own = str(Path(__file__).resolve().parents[2])

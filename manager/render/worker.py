@@ -7,6 +7,7 @@
               {"op": "prepare", "what"}
     answer    {"answers": [...], "worn": bool}; an answer is a value or {"problem": [class, reason, message]}
 
+An operation yields a `Task` for each item. Any exception in a task, or in encoding its result, becomes the answer for that item.
 A full frame has fewer answers than the request has items, and the pool sends the remaining items again.
 
 During a long render (`"long": true`), the worker regularly sends `wire.PAUSED`. It then answers other requests until it receives
@@ -22,13 +23,13 @@ import traceback
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from datetime import datetime
-from functools import partial
+from functools import cache, partial
 from time import monotonic
-from typing import Any, BinaryIO
+from typing import Any, BinaryIO, NamedTuple
 
 import orjson
 
-from apis.problems import Invalid, Problem
+from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from manager.common.confine import allow_cpu, confine_self, resident_memory
 from manager.render import substitute as substitution
@@ -42,33 +43,47 @@ TURN = 0.25
 """Seconds after which a batch of Go templates is answered in part, so that other requests can run."""
 
 
-def render(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
+class Task(NamedTuple):
+    """The work for one item of a request. `place` and `reason` describe an error that the work does not explain itself."""
+
+    work: Callable[[], Any]
+    place: str = ""
+    reason: Reason = Reason.RENDER_FAILED
+
+
+def render(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per job: its documents and its warnings."""
     inputs = BatchVariables(request["objects"], request["now"])
-    plans: dict[int, CompiledGroup | Problem] = {}
-    for job in request["jobs"]:
-        index = job["group"]
-        if index not in plans:
-            plans[index] = _attempt(lambda index=index: compile_group(request["groups"][index]))  # type: ignore[misc]
-        plan = plans[index]
-        yield plan if isinstance(plan, Problem) else _attempt(partial(_render_with_warnings, plan, job, inputs, limits))
+
+    @cache
+    def compiled(index: int) -> CompiledGroup | Problem:
+        try:
+            return compile_group(request["groups"][index])
+        except Problem as problem:
+            return problem
+
+    def work(job: Tree) -> Tree | Problem:
+        plan = compiled(job["group"])
+        if isinstance(plan, Problem):
+            return plan
+        warnings = Warnings()
+        return {"documents": render_job(plan, job, inputs, limits, warnings), "warnings": list(warnings.found)}
+
+    return (Task(partial(work, job), request["groups"][job["group"]]["path"]) for job in request["jobs"])
 
 
-def _render_with_warnings(plan: CompiledGroup, job: Tree, inputs: BatchVariables, limits: wire.WorkerLimits) -> Tree:
-    warnings = Warnings()
-    return {"documents": render_job(plan, job, inputs, limits, warnings), "warnings": list(warnings.found)}
-
-
-def queries(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
+def queries(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per query: its strings, rendered."""
     inputs = BatchVariables(request["objects"], request["now"])
-    for item in request["queries"]:
-        variables = inputs.variables(item["variables"], clocked=False, marked=False)
-        run = Run(variables, limits.document)
-        yield _attempt(lambda run=run, item=item: [query_text(run, *part) for part in item["texts"]])  # type: ignore[misc]
+
+    def work(item: Tree) -> list[str]:
+        run = Run(inputs.variables(item["variables"], clocked=False, marked=False), limits.document)
+        return [query_text(run, *part) for part in item["texts"]]
+
+    return (Task(partial(work, item)) for item in request["queries"])
 
 
-def conditions(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
+def conditions(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per (text, object): true or false."""
     from policy.plan.apply_condition import holds, is_ready
 
@@ -76,30 +91,33 @@ def conditions(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
     now = datetime.fromisoformat(request["now"])
     for source, index in request["items"]:
         live = None if index is None else request["objects"][index]
-        yield _attempt(lambda source=source, live=live: evaluate(source, live, now))  # type: ignore[misc]
+        yield Task(partial(evaluate, source, live, now), reason=Reason.CONDITION_FAILED)
 
 
-def where(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
+def where(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per (text, variables): true or false."""
     from policy.plan.where import selects
 
     inputs = BatchVariables(request["objects"], "")
     for source, wanted in request["items"]:
-        yield _attempt(partial(selects, source, inputs.values(wanted)))
+        yield Task(partial(selects, source, inputs.values(wanted)))
 
 
-def check(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
+def check(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per group: its problems as [reason, message]."""
-    for group in request["groups"]:
+
+    def work(group: Tree) -> list[tuple[Reason, str]]:
         problems = check_group(group)
         if group.get("gotemplate"):
             from manager.render import gogroup
 
             problems += gogroup.check(group)
-        yield [[problem.reason, problem.message] for problem in problems]
+        return [(problem.reason, wire.encodable(problem.message)) for problem in problems]
+
+    return (Task(partial(work, group)) for group in request["groups"])
 
 
-def gotemplates(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
+def gotemplates(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per job (`gotexts.supervised`)."""
     from manager.render import gogroup, gotexts
 
@@ -111,50 +129,50 @@ def gotemplates(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
         if job.get("group"):
             shared, executor = request["objects"], gogroup.execute
             job = job | {"text": shared[job["text"]], "data": {name: shared[number] for name, number in job["data"].items()}}
-        yield _attempt(partial(gotexts.supervised, job, now, limits, pause, executor))
+        yield Task(partial(gotexts.supervised, job, now, limits, pause, executor), job["name"])
         if monotonic() - started > TURN:
             return
 
 
-def goparse(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
+def goparse(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per (name, text): null, or the syntax error."""
     from manager.render import gotexts
 
-    for name, source in request["items"]:
-        yield _attempt(lambda name=name, source=source: gotexts.PARSED.template(name, source) and None)  # type: ignore[misc]
+    def work(name: str, source: str) -> None:
+        gotexts.PARSED.template(name, source)
+
+    return (Task(partial(work, name, source), name) for name, source in request["items"])
 
 
-def manifests(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
+def manifests(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per text: its documents."""
     from manager.render import gotexts
 
     for source, lines, inputs in request["texts"]:
-        yield _attempt(partial(gotexts.read, source, request["title"], limits.with_inputs(inputs), lines))
+        yield Task(partial(gotexts.read, source, request["title"], limits.with_inputs(inputs), lines), request["title"])
 
 
-def substitute(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
+def substitute(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per job: the documents of its manifests."""
     for job in request["jobs"]:
-        sources, values = request["templates"][job["template"]], Values(**job["values"])
-        yield _attempt(lambda sources=sources, values=values: substitution.manifests(sources, values, limits))  # type: ignore[misc]
+        yield Task(partial(substitution.manifests, request["templates"][job["template"]], Values(**job["values"]), limits))
 
 
-def charts(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
+def charts(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per job: the texts of its chart."""
     for job in request["jobs"]:
-        texts, values = request["templates"][job["template"]], Values(**job["values"])
-        yield _attempt(lambda texts=texts, values=values: substitution.chart(texts, values, limits))  # type: ignore[misc]
+        yield Task(partial(substitution.chart, request["templates"][job["template"]], Values(**job["values"]), limits))
 
 
-def mappings(request: Tree, limits: wire.WorkerLimits) -> Iterator[Any]:
+def mappings(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
     """One answer per text: null, or the reason why it is not valid as the values of a chart."""
     from manager.render import gotexts
 
     for source in request["texts"]:
-        yield _attempt(lambda source=source: gotexts.check_mapping(source, request["title"], limits))  # type: ignore[misc]
+        yield Task(partial(gotexts.check_mapping, source, request["title"], limits), request["title"])
 
 
-def prepare(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
+def prepare(request: Tree, _: wire.WorkerLimits) -> Iterator[Task]:
     """Load the engine for CEL or for Go templates, so that loading does not count toward the time limit of a batch."""
     if request["what"] == wire.CEL:
         from policy import cel
@@ -167,7 +185,7 @@ def prepare(request: Tree, _: wire.WorkerLimits) -> Iterator[Any]:
     return iter(())
 
 
-OPERATIONS: dict[str, Callable[[Tree, wire.WorkerLimits], Iterator[Any]]] = {
+OPERATIONS: dict[str, Callable[[Tree, wire.WorkerLimits], Iterator[Task]]] = {
     "render": render,
     "queries": queries,
     "where": where,
@@ -184,18 +202,29 @@ OPERATIONS: dict[str, Callable[[Tree, wire.WorkerLimits], Iterator[Any]]] = {
 }
 
 
-def _attempt(work: Callable[[], Any]) -> Any:
-    """Return the result of `work`, or the problem that it raised."""
+def _attempt(task: Task) -> bytes:
+    """The encoded result of a task, or of the problem that it raised."""
+    reason = Reason.RENDER_FAILED
     try:
-        return work()
+        return _encode(task.work())
     except Problem as problem:
-        return problem
+        return _encode(problem)
     except RecursionError:
-        return Invalid(Reason.RENDER_FAILED, "nested too deeply to be rendered")
+        message = "nested too deeply to be rendered"
     except MemoryError:
-        return Invalid(
-            Reason.RENDER_FAILED, "the template needs more memory than a render worker has: simplify it, or reduce its inputs"
-        )
+        message = "the template needs more memory than a render worker has: simplify it, or reduce its inputs"
+    except Exception as error:
+        reason = task.reason
+        cause = type(error).__name__  # its text may quote a Secret
+        message = f"Copyhold failed with an internal error ({cause}): report this as a bug, with the template or expression"
+    return _encode(Invalid(reason, f"{task.place}: {message}" if task.place else message))
+
+
+def _encode(result: Any) -> bytes:
+    if isinstance(result, Problem):
+        kind = Blocked if isinstance(result, Blocked) else Invalid
+        result = {"problem": [kind.__name__, result.reason, wire.encodable(result.message)]}
+    return orjson.dumps(result)
 
 
 @dataclass(slots=True)
@@ -206,11 +235,8 @@ class Answers:
     written: list[bytes] = field(default_factory=list)
     size: int = 0
 
-    def add(self, answer: Any) -> None:
-        """Encode one answer."""
-        if isinstance(answer, Problem):
-            answer = {"problem": [type(answer).__name__, answer.reason, answer.message]}
-        piece = orjson.dumps(answer)
+    def add(self, piece: bytes) -> None:
+        """Add one encoded answer."""
         self.size += len(piece)
         self.written.append(piece)
 
@@ -225,8 +251,8 @@ def answer(request: bytes, limits: wire.WorkerLimits) -> bytes:
     # orjson reserves twelve times the size of its input, which would exceed the worker's address space.
     decoded = orjson.loads(request) if len(request) <= limits.frame else json.loads(request)
     answers = Answers(limits)
-    for item in OPERATIONS[decoded["op"]](decoded, limits):
-        answers.add(item)
+    for task in OPERATIONS[decoded["op"]](decoded, limits):
+        answers.add(_attempt(task))
         if answers.size > limits.answer:
             break
     return answers.frame()
@@ -258,6 +284,8 @@ def _pause(limits: wire.WorkerLimits) -> None:
     sys.setrecursionlimit(depth + sum(1 for _ in traceback.walk_stack(None)))
     try:
         _serve(wire.PAUSED, limits)
+    except Exception as error:
+        raise SystemExit(1) from error  # otherwise the long render would fail, and its answer would go to the other request
     finally:
         sys.setrecursionlimit(depth)
 
