@@ -82,6 +82,14 @@ def advise(place: str, remedy: str) -> None:
         kept.remedy = remedy
 
 
+def reserve(size: int, place: str, remedy: str) -> None:
+    """Add bytes that the current plan is about to use. Raises Invalid with this field and remedy if they exceed its limit."""
+    if (kept := KEEPING.get()) is not None and kept.size <= kept.memory.most < kept.size + size:
+        advise(place, remedy)
+    keep(size)
+    check_limit()
+
+
 def check_limit() -> None:
     """Raise Invalid if the current plan has too many bytes."""
     if (kept := KEEPING.get()) is not None and kept.size > kept.memory.most:

@@ -12,6 +12,7 @@ from apis.meta import Key, Manifest, Ref, split_api_version
 from apis.parts import part
 from apis.problems import Problem
 from manager.common.pacing import gathered
+from manager.common.plan_memory import reserve
 from manager.reconcile.sources import Inputs
 from manager.reconcile.subject import Purpose, Subject
 from manager.render.documents import Copy, Job, visible
@@ -27,6 +28,18 @@ from policy.tenancy import Tenancy, TenantSource, Unit
 
 Verdicts = Sequence[bool | Problem]
 """The result of `where` for each object of a query."""
+
+EVALUATIONS = 2
+"""The concurrent evaluations of `where` in a step. Each has the variables for all objects of its query."""
+
+ENTRY_BYTES = 512
+MEMBER_BYTES = 8
+"""What a selected item or a copy, and a member of a filtered list, count towards the memory of a plan.
+
+They share their sources, but their number is a product of units, items and sources.
+"""
+
+_SELECT_FEWER = "select fewer objects with selector or where, or divide the namespaces among several TenantResources"
 
 
 class Origin(NamedTuple):
@@ -45,6 +58,13 @@ class _Context(NamedTuple):
     lineage: Lineage = NO_LINEAGE
 
 
+class _Evaluated(NamedTuple):
+    """`Verdicts` in one byte for each object, because those of every item are kept until the end of the step."""
+
+    selected: bytes
+    problems: dict[int, Problem]  # by position
+
+
 class Jobs:
     """Builds the jobs of one step of reading."""
 
@@ -52,7 +72,8 @@ class Jobs:
         self._inputs = inputs
         self._shared = _Shared(visible(inputs.parent.object))
         self._selections: dict[str, str] = {}  # by the field path of `forEach`
-        self._verdicts: dict[tuple[object, ...], tuple[object, asyncio.Future[list[bool | Problem]]]] = {}
+        self._verdicts: dict[tuple[object, ...], tuple[object, asyncio.Future[_Evaluated]]] = {}
+        self._evaluating = asyncio.Semaphore(EVALUATIONS)
 
     async def prepare(self, subjects: Sequence[Subject]) -> list[Prepared]:
         """The jobs, or a Problem for each subject and each item whose sources could not be read."""
@@ -111,7 +132,9 @@ class Jobs:
             return await self._job(own, variables | {"item": manifest}, context._replace(lineage=lineage))
 
         rows = (row for row in zip(objects, found.ancestors, verdicts, strict=True) if row[2] is not False)
-        return await gathered(job(*row) for row in rows if not keys or Ref.of(row[0]).key in keys)
+        wanted = [row for row in rows if not keys or Ref.of(row[0]).key in keys]
+        reserve(ENTRY_BYTES * len(wanted), place, _SELECT_FEWER)
+        return await gathered(job(*row) for row in wanted)
 
     async def _job(self, subject: Subject, variables: Manifest, context: _Context) -> Prepared:
         copies: list[Copy] = []
@@ -154,6 +177,7 @@ class Jobs:
                 raise _naming(manifest, verdict)
             if verdict:
                 selected.append(manifest)
+        reserve(MEMBER_BYTES * len(selected), place, _SELECT_FEWER)
         return _Context({query.index: selected}, found.lineage)
 
     async def _copies(self, subject: Subject, position: int, variables: Manifest) -> tuple[list[Copy], list[tuple[Key, Problem]]]:
@@ -163,6 +187,7 @@ class Jobs:
         query = await self._rendered(subject, subject.group.copies[position], variables, place)
         found = await self._inputs.query(subject, query, place, Purpose.COPY)
         verdicts = await self._where(query, found, variables, place)
+        reserve(ENTRY_BYTES * sum(verdict is not False for verdict in verdicts), place, _SELECT_FEWER)
 
         copies = []
         undecided = []
@@ -219,11 +244,16 @@ class Jobs:
         key = (place, id(found), *map(id, used.values()))
         if key not in self._verdicts:
             objects = self._inputs.visible(found.items, status=query.status)
-            asked = self._inputs.renderer.where(query.where, [used | {"item": manifest} for manifest in objects])
+            asked = self._evaluate(query.where, objects, used, place)
             self._verdicts[key] = (found, used), asyncio.ensure_future(asked)  # an id is unique only while its object exists
-        return [
-            _at_where(place, verdict) if isinstance(verdict, Problem) else verdict for verdict in await self._verdicts[key][1]
-        ]
+        selected, problems = await self._verdicts[key][1]
+        return [problems.get(position, bool(verdict)) for position, verdict in enumerate(selected)]
+
+    async def _evaluate(self, text: str, objects: list[Manifest], variables: Manifest, place: str) -> _Evaluated:
+        async with self._evaluating:
+            verdicts = await self._inputs.renderer.where(text, [variables | {"item": manifest} for manifest in objects])
+        problems = {at: _at_where(place, verdict) for at, verdict in enumerate(verdicts) if isinstance(verdict, Problem)}
+        return _Evaluated(bytes(verdict is True for verdict in verdicts), problems)
 
     def _report_where(self, subject: Subject, query: Query, verdicts: Verdicts, place: str) -> None:
         if verdicts:

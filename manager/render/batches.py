@@ -1,11 +1,16 @@
 """Divides jobs into batches that fit a frame, and finds the job that stops a worker.
 
 If a batch times out or its worker exits, each job is retried alone, so only the faulty job returns Invalid.
+
+A reconcile encodes a frame only when a worker could take it. Its frames therefore need a bounded multiple of its sources,
+however many of its jobs wait.
 """
 
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
+from weakref import WeakValueDictionary
 
 import orjson
 
@@ -14,6 +19,7 @@ from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from manager.common.plan_memory import check_kept
 from manager.common.progress import rendering
+from manager.common.turns import TURN, Turn
 from manager.render import wire
 from manager.render.dispatch import Dispatcher
 from manager.render.documents import Job
@@ -29,25 +35,37 @@ _SKIPPED = (
 )
 
 
-class Batches:
-    """`restarted` is called with the reason why a worker was replaced."""
+GROWTH = 4
+"""A batch grows by this factor until it no longer fits a frame."""
 
-    def __init__(self, dispatcher: Dispatcher, limits: wire.WorkerLimits, restarted: Callable[[str], None]) -> None:
+
+@dataclass(frozen=True, slots=True)
+class _Operation:
+    request: Callable[[Sequence[Any]], Manifest]
+    kin: Callable[[Any], Any]  # the template or expression that an item shares with others
+    needs: str
+
+
+class Batches:
+    """`restarted` is called with the reason why a worker was replaced. A reconcile has at most `frames` frames at a time."""
+
+    def __init__(self, dispatcher: Dispatcher, limits: wire.WorkerLimits, restarted: Callable[[str], None], frames: int) -> None:
         self._dispatcher = dispatcher
         self._limits = limits
         self._restarted = restarted
+        self._frames = frames
+        self._sending: WeakValueDictionary[Turn, asyncio.Semaphore] = WeakValueDictionary()
 
     async def answers(
         self, items: Sequence[Any], request: Callable[[Sequence[Any]], Manifest], kin: Callable[[Any], Any], *, needs: str = ""
     ) -> list[Any]:
         """Return one answer per item. The items are sent in batches, which run in parallel if there are several workers."""
+        operation = _Operation(request, kin, needs)
         size = self._limits.jobs
         batches = [items[start : start + size] for start in range(0, len(items), size)]
         # With return_exceptions, no batch is left running after another has failed.
         with rendering():
-            results = await asyncio.gather(
-                *(self._batch(batch, request, kin, needs) for batch in batches), return_exceptions=True
-            )
+            results = await asyncio.gather(*(self._batch(batch, operation) for batch in batches), return_exceptions=True)
         answers: list[Any] = []
         for result in results:
             if isinstance(result, BaseException):
@@ -55,54 +73,63 @@ class Batches:
             answers.extend(result)
         return answers
 
-    async def _batch(
-        self, items: Sequence[Any], request: Callable[[Sequence[Any]], Manifest], kin: Callable[[Any], Any], needs: str
-    ) -> list[Any]:
-        frame = _frame(request(items))
-        if len(items) > 1 and (frame is None or self._should_split(len(frame), items, request)):
-            del frame  # it may be large, and each half gets its own
-            await asyncio.sleep(0)  # encoding it has blocked the event loop
-            middle = len(items) // 2
-            parts = (items[:middle], items[middle:])
-            return [answer for part in parts for answer in await self._batch(part, request, kin, needs)]
-        if frame is None:
-            return [Invalid(Reason.RENDER_FAILED, "the inputs are nested deeper than 254 levels: make them flatter")]
-        if len(frame) > self._limits.largest:
-            return [_too_large(self._limits)]
-        try:
-            answers = await self._dispatcher.ask(frame, needs)
-        except (Ended, Overran) as reason:
-            self._restarted(restart_cause(reason))
-            return await self._one_by_one(items, request, kin, needs)
-        del frame
+    async def _batch(self, items: Sequence[Any], operation: _Operation) -> list[Any]:
+        answers: list[Any] = []
+        while left := items[len(answers) :]:
+            try:
+                answers += await self._send(left, operation)
+            except (Ended, Overran) as reason:
+                self._restarted(restart_cause(reason))
+                break
+        return answers + await self._one_by_one(left, operation)
+
+    async def _send(self, items: Sequence[Any], operation: _Operation) -> list[Any]:
+        """The answers for the first items, and for at least one. Raises Ended and Overran."""
+        async with self._sending.setdefault(TURN.get(), asyncio.Semaphore(self._frames)):
+            check_kept()  # the plan may have been given up during the wait
+            frame = await self._fill(items, operation)
+            if isinstance(frame, Problem):
+                return [frame]
+            answers = await self._dispatcher.ask(frame, operation.needs)
+        del frame  # the traceback of the next check would keep it
         check_kept()
-        left = items[len(answers) :]
-        return [*map(as_problem, answers), *(await self._batch(left, request, kin, needs) if left else ())]
+        return list(map(as_problem, answers))
 
-    def _should_split(self, size: int, items: Sequence[Any], request: Callable[[Sequence[Any]], Manifest]) -> bool:
-        """Whether a batch of this size is too large.
+    async def _fill(self, items: Sequence[Any], operation: _Operation) -> bytes | Problem:
+        """A frame with the first items, or the reason why the first one cannot be sent.
 
-        A large shared input does not count, because each part would send it again.
+        The inputs of the first item do not count towards the size of the frame, because the others usually share them.
         """
-        if size <= self._limits.frame:
-            return False
-        first = len(_frame(request(items[:1])) or b"")
-        return size > min(first + self._limits.frame, self._limits.largest)
+        frame = _frame(operation.request(items[:1]))
+        if isinstance(frame, Problem):
+            return frame
+        if len(frame) > self._limits.largest:
+            return _too_large(self._limits)
 
-    async def _one_by_one(
-        self, items: Sequence[Any], request: Callable[[Sequence[Any]], Manifest], kin: Callable[[Any], Any], needs: str
-    ) -> list[Any]:
+        most = min(len(frame) + self._limits.frame, self._limits.largest)
+        count = 1
+        while count < len(items):
+            if len(frame) > wire.MIB:
+                await asyncio.sleep(0)  # encoding it has blocked the event loop
+            count *= GROWTH
+            larger = _frame(operation.request(items[:count]))
+            if isinstance(larger, Problem) or len(larger) > most:
+                break
+            frame = larger
+        return frame
+
+    async def _one_by_one(self, items: Sequence[Any], operation: _Operation) -> list[Any]:
         """Retry each item alone, once. A group that keeps exceeding the time limit is not retried for every namespace."""
         overruns: dict[int, list[str]] = {}  # the namespaces of the items, by group
         answers: list[Any] = []
         for item in items:
-            slow = overruns.setdefault(id(kin(item)), [])
+            slow = overruns.setdefault(id(operation.kin(item)), [])
             origin = _item_namespace(item)
             if len(slow) >= TRIED_ITEMS or slow.count(origin) >= TRIED:
                 answers.append(Invalid(Reason.RENDER_FAILED, _SKIPPED))
                 continue
             try:
-                answers.append(as_problem((await self._dispatcher.ask(orjson.dumps(request([item])), needs))[0]))
+                answers += await self._send([item], operation)
             except (Ended, Overran) as reason:
                 self._restarted(restart_cause(reason))
                 answers.append(worker_failure(reason, self._limits))
@@ -124,12 +151,13 @@ def as_problem(answer: Any) -> Any:
     return answer
 
 
-def _frame(request: Manifest) -> bytes | None:
-    """Encode a request, or return None if it is nested too deeply for orjson."""
+def _frame(request: Manifest) -> bytes | Invalid:
     try:
         return orjson.dumps(request)
-    except orjson.JSONEncodeError:
-        return None
+    except orjson.JSONEncodeError as error:
+        if "Recursion" in str(error):  # orjson has one class for all errors
+            return Invalid(Reason.RENDER_FAILED, "the inputs are nested deeper than 254 levels: make them flatter")
+        return Invalid(Reason.RENDER_FAILED, "the inputs contain a number or a character that JSON cannot represent: remove it")
 
 
 def restart_cause(reason: Exception) -> str:

@@ -9,11 +9,11 @@ _NOT_IN_CONTEXT = ("uid", "ownerReferences", "generation")
 
 
 class GoJobs:
-    """Converts the jobs of one call. A context list that several jobs share stays shared, so that it is sent once."""
+    """Converts the jobs of one call. A list or an object that several jobs share stays shared, so that it is sent once."""
 
     def __init__(self) -> None:
         self._lists: dict[int, list[Manifest]] = {}
-        self._objects: dict[int, Manifest] = {}
+        self._objects: dict[tuple[int, tuple[str, ...]], Manifest] = {}
 
     def of(self, job: Job) -> GoJob | None:
         """The job for the group's template, or None if that is not a Go template."""
@@ -31,13 +31,14 @@ class GoJobs:
 
     def _list(self, found: list[Manifest]) -> list[Manifest]:
         if id(found) not in self._lists:
-            self._lists[id(found)] = [_without(manifest, _NOT_IN_CONTEXT) for manifest in found]
+            self._lists[id(found)] = [self._object(manifest, _NOT_IN_CONTEXT) for manifest in found]
         return self._lists[id(found)]
 
-    def _object(self, manifest: Manifest) -> Manifest:
-        if id(manifest) not in self._objects:
-            self._objects[id(manifest)] = _without(manifest, ())
-        return self._objects[id(manifest)]
+    def _object(self, manifest: Manifest, hidden: tuple[str, ...] = ()) -> Manifest:
+        key = id(manifest), hidden
+        if key not in self._objects:
+            self._objects[key] = _without(manifest, hidden)
+        return self._objects[key]
 
 
 def _without(manifest: Manifest, fields: tuple[str, ...]) -> Manifest:

@@ -14,7 +14,7 @@ from manager.render.computed import ComputedScalars
 from manager.render.insertion import Draft
 from manager.render.jinja import CompiledTemplate, Failed
 from manager.render.names import Names
-from manager.render.taint import taint
+from manager.render.taint import TaintedList, taint
 from manager.render.template_warnings import Warnings
 from manager.render.tree import Fields, Node, Path, Run, Static, Tree, compile_tree, invalid, leaf_of, leaves
 from policy.kube.lists import is_list
@@ -98,17 +98,21 @@ class BatchVariables:
 
     def __init__(self, objects: list[Any], now: str) -> None:
         self._objects = objects
-        self._tainted: dict[int, Any] = {}
+        self._tainted: dict[int, Any] = {}  # both by the id of an object or a list
         self._sizes: dict[int, int] = {}
         self._now = now
 
     def context_size(self, wanted: Tree) -> int:
         """The bytes of a job's context and item as JSON."""
         references = set(wanted.get("context", {}).values())
-        for reference in references - self._sizes.keys():
-            self._sizes[reference] = sum(len(orjson.dumps(one)) for one in self._objects[reference])
-        item = len(orjson.dumps(self._objects[wanted["item"]])) if "item" in wanted else 0
-        return item + sum(self._sizes[reference] for reference in references)
+        if "item" in wanted:
+            references.add(wanted["item"])
+        return sum(self._size(self._objects[reference]) for reference in references)
+
+    def _size(self, value: Any) -> int:
+        if id(value) not in self._sizes:
+            self._sizes[id(value)] = sum(map(self._size, value)) if isinstance(value, list) else len(orjson.dumps(value))
+        return self._sizes[id(value)]
 
     def values(self, wanted: Tree, *, marked: bool = False) -> Tree:
         """Name -> value; `context` maps each index to a list of objects."""
@@ -124,9 +128,12 @@ class BatchVariables:
             return {index: self._value(name, inner, marked) for index, inner in reference.items()}
         if not marked or name not in FOREIGN:
             return self._objects[reference]
-        if reference not in self._tainted:
-            self._tainted[reference] = taint(self._objects[reference])
-        return self._tainted[reference]
+        return self._taint(self._objects[reference])
+
+    def _taint(self, value: Any) -> Any:
+        if id(value) not in self._tainted:
+            self._tainted[id(value)] = TaintedList(map(self._taint, value)) if isinstance(value, list) else taint(value)
+        return self._tainted[id(value)]
 
 
 def render_job(

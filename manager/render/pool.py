@@ -63,7 +63,7 @@ class Renderer:
         """
         self._limits = limits or wire.WorkerLimits()
         self._dispatcher = dispatcher or Dispatcher(self._limits, workers, has_spare=has_spare)
-        self._batches = Batches(self._dispatcher, self._limits, restarted)
+        self._batches = Batches(self._dispatcher, self._limits, restarted, frames=workers)
         self._long_slots = FairSlots(max(workers - 1, 1))
         self._long_renders = LongRenders()
         self._rendered = rendered
@@ -96,7 +96,7 @@ class Renderer:
                 }
                 for job in batch
             ]
-            return {"op": "render", "now": rfc3339(now), "groups": groups.values, "objects": shared.values, "jobs": entries}
+            return {"op": "render", "now": rfc3339(now), "groups": groups.values, **shared.as_sent(), "jobs": entries}
 
         rendered = iter(
             await self._batches.answers([job for job in jobs if id(job) not in failed], request, lambda job: job.group)
@@ -139,7 +139,7 @@ class Renderer:
         def request(batch: Sequence[tuple[Query, Manifest]]) -> Manifest:
             shared = BatchObjects()
             entries = [{"variables": shared.variables(variables), "texts": query_texts(query, "")} for query, variables in batch]
-            return {"op": "queries", "now": "", "objects": shared.values, "queries": entries}
+            return {"op": "queries", "now": "", **shared.as_sent(), "queries": entries}
 
         answers = await self._batches.answers(items, request, lambda item: item[0])
         return [
@@ -153,7 +153,7 @@ class Renderer:
         def request(batch: Sequence[Manifest]) -> Manifest:
             shared = BatchObjects()
             entries = [(text, shared.variables(values)) for values in batch]
-            return {"op": "where", "objects": shared.values, "items": entries}
+            return {"op": "where", **shared.as_sent(), "items": entries}
 
         return await self._batches.answers(variables, request, lambda _values: text, needs=wire.CEL)
 
@@ -169,7 +169,7 @@ class Renderer:
         def request(batch: Sequence[tuple[str, Manifest | None]]) -> Manifest:
             shared = BatchObjects()
             entries = [(text, None if live is None else shared.number(live)) for text, live in batch]
-            return {"op": op, "now": now.isoformat(), "objects": shared.values, "items": entries}
+            return {"op": op, "now": now.isoformat(), **shared.as_sent(), "items": entries}
 
         return [_verdict(answer) for answer in await self._batches.answers(items, request, lambda item: item[0], needs=wire.CEL)]
 

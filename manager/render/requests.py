@@ -41,7 +41,23 @@ class Numbers:
 
 
 class BatchObjects(Numbers):
-    """The objects of a batch."""
+    """The objects of a batch. A list is sent as the numbers of its members, because the lists of jobs often overlap."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._lists: set[int] = set()
+
+    def number(self, value: Any) -> int:
+        """Return the index of this value in `values`, adding it and the members of a list if necessary."""
+        number = super().number(value)
+        if isinstance(value, list) and number not in self._lists:
+            self._lists.add(number)
+            self.values[number] = list(map(self.number, value))
+        return number
+
+    def as_sent(self) -> Manifest:
+        """The fields of the request."""
+        return {"objects": self.values, "lists": list(self._lists)}
 
     def variables(self, variables: Manifest) -> Manifest:
         """Map each variable to its number. Each list in `context` gets its own number."""
@@ -101,13 +117,13 @@ def gojob_as_sent(job: GoJob) -> Manifest:
 
 def gotemplates_request(jobs: Sequence[GoJob], now: datetime) -> Manifest:
     """The request for Go templates. The job of a group refers to its text and its root values by number."""
-    shared = Numbers()
+    shared = BatchObjects()
 
     def numbered(job: GoJob) -> Manifest:
         return {"text": shared.number(job.text), "data": {name: shared.number(value) for name, value in job.data.items()}}
 
     entries = [gojob_as_sent(job) | (numbered(job) if job.group else {}) for job in jobs]
-    return {"op": "gotemplates", "now": now.isoformat(), "objects": shared.values, "jobs": entries}
+    return {"op": "gotemplates", "now": now.isoformat(), **shared.as_sent(), "jobs": entries}
 
 
 def copies_of(job: Job) -> list[tuple[Manifest, str]]:

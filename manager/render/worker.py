@@ -7,6 +7,8 @@
               {"op": "prepare", "what"}
     answer    {"answers": [...], "worn": bool}; an answer is a value or {"problem": [class, reason, message]}
 
+Jobs refer to "objects" by number. "lists" has the numbers of those objects that are themselves lists of numbers.
+
 An operation yields a `Task` for each item. Any exception in a task, or in encoding its result, becomes the answer for that item.
 A full frame has fewer answers than the request has items, and the pool sends the remaining items again.
 
@@ -250,6 +252,9 @@ def answer(request: bytes, limits: wire.WorkerLimits) -> bytes:
     """One request's answer."""
     # orjson reserves twelve times the size of its input, which would exceed the worker's address space.
     decoded = orjson.loads(request) if len(request) <= limits.frame else json.loads(request)
+    for number in decoded.get("lists", ()):
+        members = decoded["objects"][number]
+        members[:] = [decoded["objects"][member] for member in members]
     answers = Answers(limits)
     for task in OPERATIONS[decoded["op"]](decoded, limits):
         answers.add(_attempt(task))

@@ -140,3 +140,23 @@ def test_a_tenant_resource_that_renders_too_much_fails_until_it_copies(stage):
     for each in [*copying, stage.edit(parent, resources=[group(namespacedItems=[source | {"as": "copy"}])])]:
         stage.ready(each)
     assert len(stage.read(config_map("copy", None, others[-1]))["data"]["a"]) == 300_000
+
+
+@pytest.mark.e2e
+def test_the_copies_of_all_items_count_towards_the_limit_of_a_tenant_resource(stage):
+    tenant = stage.tenant()
+    home, other = (stage.namespace(word, tenant) for word in ("own", "other"))
+    stage.service_account("default", home, cluster_admin=True)
+    for at in range(50):
+        stage.create(config_map(f"source-{at}", None, home, labels={"app": "x"}))
+    stage.manager(memory_limit=12 * MIB)
+    sources = CONFIG_MAPS | {"selector": {"matchLabels": {"app": "x"}}}
+
+    def copying(where):
+        copies = sources | {"where": where}
+        return group(forEach=sources | {"namespace": home}, namespacedItems=[copies], namespaceNames={"include": [other]})
+
+    parent = stage.tenant_resource("pairs", home, copying("item != each"))
+    assert "more than 1 MiB: select fewer objects" in stage.ready(parent, "False")["message"]
+    stage.ready(stage.edit(parent, resources=[copying("item == each && item.metadata.name == 'source-0'")]))
+    stage.there(config_map("source-0", None, other))
