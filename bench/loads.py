@@ -39,6 +39,25 @@ async def _large_lists(stand: Stand, _stack: AsyncExitStack) -> list[Manifest]:
     return parents
 
 
+async def _filtered_context(stand: Stand, _stack: AsyncExitStack) -> list[Manifest]:
+    """200 items, each of which selects its own ConfigMap from 10 MB."""
+    home = SPACES[1]
+    labels = {"load": "items"}
+    for kind, content in (("ServiceAccount", {}), ("ConfigMap", {"data": {"value": "x" * 50_000}})):
+        metadata = ({"name": f"app-{at:03}", "namespace": home, "labels": labels} for at in range(200))
+        await concurrently(stand.apply, ({"apiVersion": "v1", "kind": kind, "metadata": each} | content for each in metadata))
+
+    query = {"apiVersion": "v1", "selector": {"matchLabels": labels}}
+    own = {"index": "own", "kind": "ConfigMap", "where": "item.metadata.name.startsWith(each.metadata.name)"}
+    group = {
+        "namespaceNames": {"include": [home]},
+        "forEach": query | {"kind": "ServiceAccount"},
+        "context": {"resources": [query | own]},
+        "targets": [_config_map("count-{{ item.metadata.name }}", "n{{ context.own | length }}")],
+    }
+    return [tenant_resource("items", group)]
+
+
 async def _slow_templates(_stand: Stand, _stack: AsyncExitStack) -> list[Manifest]:
     endless = "{% for a in range(9999) %}{% for b in range(9999) %}{% for c in range(9999) %}" + "{% endfor %}" * 3
     return [tenant_resource(f"slow-{at}", {"template": endless}) for at in range(12)]
@@ -95,6 +114,7 @@ async def _forbidden(stand: Stand, _stack: AsyncExitStack) -> list[Manifest]:
 
 LOADS: dict[str, Load] = {
     "lists": _large_lists,
+    "items": _filtered_context,
     "templates": _slow_templates,
     "webhook": _hanging_webhook,
     "selectors": _many_selectors,

@@ -21,6 +21,9 @@ from tests.support.embedded import EmbeddedServer
 HOME, OTHER = "neighbour-home", "neighbour-other"
 SAMPLES = 9
 
+MEMORY_GOAL = 512
+"""Half of the chart's memory limit, in megabytes."""
+
 LIVING = 50
 """About this many short-lived namespaces exist at a time."""
 
@@ -36,9 +39,12 @@ async def measure(names: Iterable[str], say: Say) -> None:
             loaded = list(zip(idle, await _latencies(stand, "loaded", pause=1.5), strict=True))
             if name == "lists":
                 await process.quiet()
+            if name == "items":
+                await _until(stand, CONFIG_MAPS, SPACES[1], "count-app-199", pause=0.5)
             cells = [f"{before:.2f}, {median(times):.2f}, {max(times):.2f}" for before, times in loaded]
-            is_met = all(median(times) <= 3 * before + 1 for before, times in loaded)
-            say(f"| {name} | {' | '.join(cells)} | {'yes' if is_met else 'no'} | {process.peak():.0f} |")
+            peak = process.peak()
+            is_met = peak < MEMORY_GOAL and all(median(times) <= 3 * before + 1 for before, times in loaded)
+            say(f"| {name} | {' | '.join(cells)} | {'yes' if is_met else 'no'} | {peak:.0f} |")
 
 
 async def measure_churn(count: int, say: Say) -> None:
