@@ -2,19 +2,21 @@
 
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from itertools import chain, groupby
 
 from apis.intent import NO_GROUP, Group, GroupRef, Intent
 from apis.meta import Key, Ref
-from apis.parts import is_single, part
+from apis.parts import part
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
-from manager.common.pacing import paced
+from manager.common.pacing import gathered, paced
 from manager.kube.interfaces import ClusterReader
 from manager.reconcile.jobs import Jobs, Origin
+from manager.reconcile.live import read_metadata, resource_of
 from manager.reconcile.plan_context import PlanContext, UnitProblem
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs
@@ -25,11 +27,12 @@ from policy.plan.decide import Owner
 from policy.plan.feedback import independent_targets
 from policy.plan.groups import group_refs
 from policy.plan.hints import template_finding, warning_finding
-from policy.plan.items import FailedItems, check_namespace, without_rivals
+from policy.plan.items import FailedItems, check_namespace, data_left_behind
 from policy.plan.order import distinct
 from policy.plan.placement import KindInfo, Place, check_document, place
 from policy.plan.prune_budget import is_blocked
 from policy.plan.sharers import Sharers
+from policy.plan.whole_items import whole_items
 from policy.ssa.lineage import NO_LINEAGE, Lineage
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
@@ -51,15 +54,21 @@ class Rendering:
     observed: dict[Key, Live | None] = field(default_factory=dict)  # the live state on which a manifest depends
     failed_items: FailedItems = field(default_factory=FailedItems)
     unmerged: list[Desired] = field(default_factory=list)  # each accepted rendering, with its own unit and item
+    faults: list[tuple[str, Ref | None]] = field(default_factory=list)  # for `whole_items`
+    withheld: list[Desired] = field(default_factory=list)  # the renderings of the failed items
+    incomplete_items: FailedItems = field(
+        default_factory=FailedItems
+    )  # `failed_items`, without those that have only lost a target
 
     def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None, group: GroupRef = NO_GROUP) -> None:
         """Record a problem. The desired targets of this unit are then not fully known."""
         self.problems.append(UnitProblem(unit, problem, source, ref, group))
         self.unknown.add(unit)
 
-    def fail_item(self, unit: str, item: str, group: Group, ref: GroupRef, problem: Problem) -> None:
-        """Record the problem of one item. The other targets of its unit are still known."""
+    def fail_item(self, unit: str, item: str, group: Group, ref: GroupRef, problem: Problem, unserved: Ref | None = None) -> None:
+        """Record the problem of one item. The other targets of its unit are still known. `unserved` is of an unknown kind."""
         self.problems.append(UnitProblem(unit, problem, ref.path, group=ref, item=item))
+        self.faults.append((part(unit, item), unserved))
         self.failed_items.add(unit, item, group)
 
     def sharers(self, intent: Intent, world: Tenancy) -> Sharers:
@@ -100,22 +109,44 @@ async def render(
     by_path = {ref.path: group for group, ref in groups}
     result.unmerged = targets = await _to_targets(plan_ctx, documents, result, records, by_path)
     if any(group.for_each for group in intent.groups):
-        targets, refused = without_rivals(targets, records, result.failed_items)
-        rivals = {(target.key, target.item) for target, _ in refused}
-        result.unmerged = [target for target in result.unmerged if (target.key, target.item) not in rivals]
-        for target, problem in refused:
-            result.failed_items.targets.add(target.key)
-            result.fail_item(target.unit, target.item, by_path[target.groups[0].path], target.groups[0], problem)
+        targets = _with_whole_items(result, await _contested_records(plan_ctx, inputs, targets, records), by_path)
 
     result.desired, clashes = distinct(targets)
     _mark_sources(result, inputs, intent)
     for target in (target for target in targets if target.key in clashes) if clashes else ():
-        if is_single(target.item):
-            result.fail_item(target.unit, target.item, by_path[target.groups[0].path], target.groups[0], clashes[target.key])
-        else:
-            result.fail(target.unit, clashes[target.key], target.sources[0], target.ref, target.groups[0])
-            _record_fault(result, target.ref, target.unit, target.tenant, clashes[target.key], records)
+        result.fail(target.unit, clashes[target.key], target.sources[0], target.ref, target.groups[0])
+        _record_fault(result, target.ref, target.unit, target.tenant, clashes[target.key], records)
     return result
+
+
+def _with_whole_items(result: Rendering, records: Mapping[Key, Record], groups: Mapping[str, Group]) -> list[Desired]:
+    """Withhold the renderings of the failed items, and return the others."""
+    unread = {each.unit for each in result.problems if not each.item and each.only is None and groups[each.group.path].for_each}
+    result.failed_items.targets.update(key for key, record in records.items() if record.item and record.unit in unread)
+
+    settled = whole_items(result.unmerged, records, result.failed_items, groups, result.faults)
+    result.incomplete_items = result.failed_items
+    result.failed_items = settled.failed
+    result.unmerged = settled.working
+    result.withheld = settled.withheld
+    for target, problem in settled.refused:
+        result.problems.append(UnitProblem(target.unit, problem, target.groups[0].path, group=target.groups[0], item=target.item))
+    return settled.accepted
+
+
+async def _contested_records(
+    plan_ctx: PlanContext, inputs: Inputs, targets: Sequence[Desired], records: Mapping[Key, Record]
+) -> dict[Key, Record]:
+    """The records of the rendered targets. Data that its item has left behind is refused to others only while it exists."""
+    found = {target.key: records[target.key] for target in targets if target.key in records}
+
+    async def check(record: Record) -> None:
+        with suppress(Problem):  # the data counts as existing, and the next reconcile reads it again
+            if await read_metadata(plan_ctx.reader, resource_of(record), record.key, inputs.actor) is None:
+                found[record.key] = replace(record, uid="")
+
+    await gathered(map(check, data_left_behind(targets, found)))
+    return found
 
 
 def _note_answer(result: Rendering, inputs: Inputs, origin: Origin, answer: Answer) -> None:
@@ -278,7 +309,8 @@ async def _to_targets(
             targets.append(target)
         except Problem as problem:
             if where.item:
-                result.fail_item(unit.key, where.item, groups[where.group.path], where.group, problem)
+                unserved = ref if problem.reason == Reason.KIND_UNKNOWN else None
+                result.fail_item(unit.key, where.item, groups[where.group.path], where.group, problem, unserved)
                 continue
             result.fail(unit.key, problem, where.source, ref, where.group)
             if ref is not None:

@@ -22,6 +22,7 @@ from manager.reconcile.predecessor import read_predecessor
 from manager.reconcile.rendered import RenderedInstance
 from manager.reconcile.sources import Inputs, Reads, Source, SourceReader
 from manager.reconcile.unresolved import unresolved_shared, with_sharers
+from manager.reconcile.withheld import withheld_bindings
 from policy.account import Accounts, account
 from policy.kube.contents import has_data
 from policy.plan.apply_condition import uses_now
@@ -75,6 +76,7 @@ class Proposal:
     readers: Mapping[Source, set[SourceReader]] = field(default_factory=dict)
     item_digests: Mapping[tuple[str, str], str] = field(default_factory=dict)  # `Inputs.item_digests`
     unresolved: frozenset[Key] = frozenset()  # the targets of several units that a problem of these units keeps
+    withheld: Mapping[Key, Decision] = field(default_factory=dict)  # `withheld_bindings`
 
     @property
     def wanted(self) -> frozenset[Key]:
@@ -129,6 +131,7 @@ async def plan_units(
     items = [guarded(item, intent, owner.manager) async for item in paced(items)]
     plan, wait = await _decide(plan_ctx, parent, owner, items, request.now)
     plan = with_item_changes(plan, parent, intent, inputs.item_digests, rendering.problems)
+    withheld = plan.having(await withheld_bindings(plan_ctx, inputs, rendering, items, request))
     return Proposal(
         plan=plan if owner.traits.all_or_nothing else numbered(plan, records, inputs.bases.follows),
         identity=actor.identity,
@@ -148,6 +151,7 @@ async def plan_units(
         readers=inputs.readers,
         item_digests=inputs.item_digests,
         unresolved=unresolved_shared(rendering, intent, plan_ctx.tenancy, records),
+        withheld={each.key: each for each in with_item_changes(withheld, parent, intent, inputs.item_digests).decisions},
         narrow=concerns_others(desired, records, request.units) or _prunes_for_others(plan, intent, plan_ctx.tenancy, request),
     )
 

@@ -18,6 +18,7 @@ from manager.reconcile.sources import Inputs, Reads, Source
 from policy.account import account
 from policy.plan.decide import Owner
 from policy.plan.mentions import unit_for
+from policy.plan.order import distinct
 from policy.ssa.payload import Desired
 from policy.tenancy import Unit, select
 
@@ -113,6 +114,7 @@ async def _render(
         )
         part = [unit for unit in units[at : at + UNITS] if unit.key not in frozen]
         rendering = await render(plan_ctx, inputs, intent, Owner(parent.manager, parent.uid, ""), part, {}, now)
-        found.desired |= {key: target for key, target in rendering.desired.items() if key in keys}
+        wanted = distinct(rendering.withheld)[0] | rendering.desired  # a failed item gets its targets when it is corrected
+        found.desired |= {key: target for key, target in wanted.items() if key in keys}
         failed += rendering.problems
     return failed

@@ -162,8 +162,10 @@ class Steps:
         for key in self.state.records.of(units):
             self._bindings.pop(key, None)
             self._unplanned.discard(key)
-        unrendered = (decision for decision in open_bindings(proposal) if decision.item.desired is None)
-        self._bindings |= {decision.key: Unfinished(decision, decision.reason) for decision in unrendered}
+        for decision in open_bindings(proposal):
+            if decision.item.desired is None or decision.key in proposal.withheld:
+                cause = Reason.ROLLOUT_PENDING if self.waves.postpones(decision) else decision.reason
+                self._bindings[decision.key] = Unfinished(decision, cause)
 
     async def _write(self, step: Write, stopped: Stopped) -> Written:
         state = self.state

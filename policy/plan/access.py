@@ -93,7 +93,7 @@ class AccessRule:
         """Divide the withdrawn people of a binding that the rule `concerns`."""
         decision, cause = unfinished
         record = self.facts.records.get(decision.key)
-        wanted = names_in(decision.item.desired) if decision.item.known else self._words_of_spec
+        wanted = names_in(decision.item.desired) | decision.item.named if decision.item.known else self._words_of_spec
         withdrawn = frozenset(person for person in subjects.people if person.name not in wanted)
         if record is None:
             return Verdict()

@@ -89,6 +89,7 @@ class Item:
     above: tuple[Holding, ...] = ()  # the other parents that take precedence over this one (`ranking.py`)
     below: tuple[Holding, ...] = ()  # the local parents, if this one belongs to the platform
     evicted: bool = False  # a parent of the platform has taken it from this one, according to that parent's inventory
+    named: frozenset[str] = frozenset()  # the people whom failed items still want in a binding
 
     @property
     def staying(self) -> tuple[Holding, ...]:

@@ -2,10 +2,11 @@
 
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence, Set
+from copy import copy, deepcopy
 from dataclasses import replace
 from typing import NamedTuple
 
-from apis.intent import Group, Intent, ScopeKind
+from apis.intent import Group, Intent, Policy, ScopeKind
 from apis.meta import Key, split_api_version
 from apis.parts import SEVERAL, ItemSet, digest_of_item, is_several, is_single, item_key, listed_digests, several
 from apis.problems import Blocked, Invalid
@@ -14,7 +15,7 @@ from apis.record import SHARED, Record
 from policy.kube.contents import grants_access, has_data, is_access
 from policy.plan.failed_units import may_change_unit
 from policy.plan.mentions import Mention, Mentions, has_unknown_unit, may_name_namespace
-from policy.ssa.payload import Desired
+from policy.ssa.payload import Desired, digest_of
 from policy.tenancy import Tenancy, Unit, is_outside, is_reserved
 
 
@@ -31,6 +32,19 @@ class FailedItems:
         self._by_tenant = intent is not None and intent.scope.kind is ScopeKind.TENANT
         self.targets: set[Key] = set()  # those that a failure names
 
+    def copy(self) -> "FailedItems":
+        """A copy to which further failures can be added."""
+        twin = copy(self)
+        twin._units = {item: set(units) for item, units in self._units.items()}
+        twin._by_digest = {name: set(units) for name, units in self._by_digest.items()}
+        twin._groups = {
+            name: each._replace(units=set(each.units), items=set(each.items), digests=set(each.digests))
+            for name, each in self._groups.items()
+        }
+        twin._items = deepcopy(self._items)
+        twin.targets = set(self.targets)
+        return twin
+
     def add(self, unit: str, item: str, group: Group) -> None:
         """Record a failure."""
         self._units.setdefault(item, {SHARED}).add(unit)
@@ -43,7 +57,7 @@ class FailedItems:
         self._groups[id(group)].digests.update(listed_digests(item))
 
     def add_copy(self, unit: str, item: str, key: Key) -> None:
-        """Record that `where` has failed for one copy. Without `forEach`, the item is empty."""
+        """Record that one target is withheld, or that `where` has failed for it. Without `forEach`, the item is empty."""
         self.targets.add(key)
         self._add_digest(unit, item, key)
 
@@ -75,12 +89,24 @@ class FailedItems:
             return set()
         return {unit for group in self._groups.values() if group.mentions(record.key) for unit in group.units}
 
+    def may_belong_to(self, item: str, record: Record) -> bool:
+        """Whether an item that renders a target may have it. A record from before an edit does not name its present item."""
+        return has_rendered(item, record) or not (is_several(record.item) or self._names_its_item(record))
+
     def _names_its_item(self, record: Record) -> bool:
         return is_single(record.item) and item_key(record.item)[:2] in self._kinds
 
     def share(self, record: Record, target: Desired) -> bool:
         """Whether a rendered target also belongs to a failed item. For access, `Sharers` has the exact answer."""
         return self._items.may_overlap(target.item) and self.keep(record)
+
+
+def has_rendered(item: str, record: Record | None) -> bool:
+    """Whether a record names an item. That of very many items lists none, and stands for all."""
+    if record is None or not is_several(record.item):
+        return record is not None and record.item == item
+    listed = listed_digests(record.item)
+    return not listed or digest_of_item(item) in listed
 
 
 def _changes_access(record: Record, target: Desired) -> bool:
@@ -183,9 +209,21 @@ def shared_by(target: Desired, items: Collection[str]) -> str:
     return several(items, with_namespace=_is_private(target))
 
 
+class _Content(NamedTuple):
+    """What an item renders for one target."""
+
+    payload: str
+    policy: Policy
+
+    @classmethod
+    def of(cls, renderings: Sequence[Desired]) -> "_Content":
+        digests = sorted({rendering.digest for rendering in renderings})
+        return cls(digests[0] if len(digests) == 1 else digest_of(digests), renderings[0].policy)
+
+
 def _winners(by_item: Mapping[str, Sequence[Desired]], record: Record | None, *, has_failed_owner: bool) -> dict[str, None]:
-    """The items whose rendering is applied. A group without `forEach` precedes them all."""
-    contents = {item: frozenset(rendering.digest for rendering in renderings) for item, renderings in by_item.items()}
+    """The items whose rendering is applied. A group without `forEach` precedes them all, and then come those that have it."""
+    contents = {item: _Content.of(renderings) for item, renderings in by_item.items()}
     is_kept = has_failed_owner and record is not None and is_single(record.item)
     if "" in contents:
         chosen = contents[""]
@@ -193,13 +231,16 @@ def _winners(by_item: Mapping[str, Sequence[Desired]], record: Record | None, *,
         chosen = contents[record.item]
     elif _mixes_data(by_item):
         return {}
-    elif len(set(contents.values())) == 1 and not is_kept:
-        return dict.fromkeys(contents)
     else:
-        chosen = frozenset({record.payload if record else ""})
-        was_shared = record is not None and is_several(record.item) and not has_data(record)
-        if was_shared and chosen not in contents.values():  # no item wants the old content, which may grant access
-            chosen = contents[min(contents)]
+        owners = [item for item in contents if has_rendered(item, record)]
+        wanted = [contents[item] for item in sorted(owners or contents)]
+        unchanged = [content for content in wanted if record is not None and content.payload == record.payload]
+        agree = len(set(wanted)) == 1 and not is_kept
+        was_shared = record is not None and is_several(record.item) and not has_data(record)  # its old content may grant access
+        possible = unchanged or (wanted if agree or was_shared else [])
+        if not possible:
+            return {}
+        chosen = next((content for content in possible if record and content.policy.kept == record.policy), possible[0])
     return dict.fromkeys(item for item, content in contents.items() if content == chosen)
 
 
@@ -217,6 +258,13 @@ def _takes_data(rendering: Desired, record: Record | None) -> bool:
     if item_key(record.item).namespace == item_key(rendering.item).namespace:
         return False
     return _is_private(rendering) or (has_data(record) and rendering.digest != record.payload)
+
+
+def data_left_behind(targets: Sequence[Desired], records: Mapping[Key, Record]) -> list[Record]:
+    """The records of the data that only items render which must not inherit it."""
+    refused = {target.key for target in targets if _takes_data(target, records.get(target.key))}
+    kept = {target.key for target in targets if target.key in refused and not _takes_data(target, records[target.key])}
+    return [records[key] for key in refused - kept]
 
 
 def _mixes_data(by_item: Mapping[str, Sequence[Desired]]) -> bool:

@@ -18,9 +18,12 @@ from tests.compatibility.record_data import NAMESPACE, binding, is_ready, parent
 from tests.compatibility.recordings import HERE, ROOT
 from tests.realserver.access import Access
 from tests.scenario.stakater.test_restore import PASSWORD
+from tests.scenario.test_for_each import change, distribute, fails_with, item
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.embedded import beside
-from tests.support.stage import VERSION
+from tests.support.item_rollouts import users
+from tests.support.requested_namespaces import requests
+from tests.support.stage import RBAC, VERSION
 from tests.support.templates import TemplateStage, labelled
 from tests.support.v2 import conditions, config, message
 from tests.support.velero import restore
@@ -207,6 +210,35 @@ def test_a_backup_of_a_release_keeps_its_passwords(site: Site) -> None:
             stage.becomes(secret, partial(_is_created_by, label))
             stage.ready(instance)
             assert stage.read(secret)["data"] == secret["data"]
+
+
+@pytest.mark.parametrize("site", [FOURTH], indirect=True)
+def test_a_partly_applied_item_keeps_its_targets_and_gets_no_more(site: Site) -> None:
+    """Release 0.4.0 created the binding of an item that had lost its Namespace."""
+    stage = site.stage
+    wanted = stage.name("wanted")
+    leaked = ref(f"{RBAC}/v1", "RoleBinding", "second", wanted)
+    with site.running(site.release):
+        a, b = (stage.namespace(name) for name in "ab")
+        first = item(stage, "first", a, v="alice", to=wanted)
+        stage.ready(parent := distribute(stage, requests(stage), a, b))
+        second = item(stage, "second", b, v="bob", to=wanted)
+        fails_with(stage, parent, "is also a target of")
+        before = stage.there(leaked)
+        stage.becomes(parent, lambda live: live["status"]["size"] == 3)
+
+    item(stage, "third", b, v="mallory", to=wanted)
+    change(stage, first, v="carol")
+    with site.running():
+        eventually(lambda: users(stage, "first", wanted) == ["carol"])
+        stage.nudge(parent)
+        assert stage.read(leaked) == before
+        assert set(stage.items(parent)) == {f"Namespace /{wanted}", f"RoleBinding {wanted}/first", f"RoleBinding {wanted}/second"}
+
+        change(stage, second, v="mallory")
+        eventually(lambda: users(stage, "second", wanted) == [])
+        stage.delete(second)
+        stage.gone(leaked)
 
 
 def _is_created_by(label: str, live: Manifest) -> bool:

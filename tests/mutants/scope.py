@@ -22,6 +22,7 @@ SCOPE = {
     "policy.plan.ranking": "*",
     "policy.plan.records": "_settle_unwanted _never_created",
     "policy.plan.items": "FailedItems.* _FailedGroup.* *_access has_left_tenant _overlaps without_rivals _winners may_replace",
+    "policy.plan.whole_items": "*",
     "policy.plan.item_edits": "ItemDigest.is_edit_of _Edits.* _may_withdraw",
     "policy.plan.orphaning": "*",
     "manager.reconcile.orphans": "*",
@@ -44,6 +45,7 @@ SCOPE = {
     "manager.reconcile.contents": "*",
     "manager.reconcile.outlook": "*",
     "manager.reconcile.revocation": "*",
+    "manager.reconcile.withheld": "*",
     "manager.reconcile.stakes": "*",
     # Pruning and finalizing.
     "manager.reconcile.steps": "Steps._check_budget Steps._prune _without_removals",

@@ -9,8 +9,11 @@ COMMON = "common"
 TOKEN = "token"
 """The ConfigMap and the Secret that all items render with the flag `common`."""
 
-FAILING = ("odd", "vague")
-"""The template fails for an `odd` item, and `where` for a `vague` one. `where` rejects an item that is `off`."""
+FAILING = ("odd", "vague", "invalid")
+"""The template fails for an `odd` item, and `where` for a `vague` one. `where` rejects an item that is `off`.
+
+An `invalid` item renders its targets with a new value, and in another group a document without a name.
+"""
 
 STEPS = {
     "item": (SPACES, ("x", "y"), ("1", "2", "1", "2", "off", "deleted", *FAILING)),

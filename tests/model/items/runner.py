@@ -47,7 +47,10 @@ class _Cluster:
         targets = [config_map("{{ item.metadata.name }}-" + self.world.suffix, {"v": "{{ item.data.v }}"}, space)]
         targets += [config_map(COMMON, {"v": "0"}, space), ref("v1", "Secret", TOKEN, space)] if COMMON in flags else []
         query = {"apiVersion": "v1", "kind": "ConfigMap", "selector": selector, "where": "item.data.state != 'off'"}
-        spec = {"resources": [group(*targets, forEach=query, policy={"protect": False})], "resyncPeriod": "0s"}
+        nameless = group(
+            config_map("{{ '' }}"), forEach=query | {"where": "has(item.data.state) && item.data.state == 'invalid'"}
+        )
+        spec = {"resources": [group(*targets, forEach=query, policy={"protect": False}), nameless], "resyncPeriod": "0s"}
         if "unscoped" in flags:
             return spec | {"scope": "None", "tenantSelector": None, "rollout": None}
         rollout = {"batchSize": 1, "maxFailures": len(SPACES)} if "rollout" in flags else None
