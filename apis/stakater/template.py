@@ -46,9 +46,9 @@ class Repository(Published):
     """The location of a chart."""
 
     name: str
-    """The name of the chart."""
+    """The name of the chart. For a chart in a registry, `NAME@sha256:...` pins it by its digest."""
     version: str | None = None
-    """The version of the chart. Defaults to the latest version in the repository."""
+    """The version of the chart, or a range such as `~1.2`. Defaults to the latest version in the repository."""
     repo_url: str | None = None
     """The URL of the repository: `https://...`, or `oci://...` for a registry."""
     username: SecretKey | None = None

@@ -66,7 +66,7 @@ class Repository(Published):
     url: Annotated[str, Field(min_length=1, pattern="^(https?|oci)://")]
     """The URL of the repository: `https://...`, or `oci://...` for a registry."""
     name: Text
-    """The name of the chart."""
+    """The name of the chart. For a chart in a registry, `NAME@sha256:...` pins it by its digest."""
     version: Annotated[str, Field(min_length=5, pattern=VERSION_PATTERN)]
     """The exact version of the chart. Ranges and `latest` are not allowed."""
     auth: Auth | None = None

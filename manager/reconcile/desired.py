@@ -71,6 +71,11 @@ class Rendering:
         self.faults.append((part(unit, item), unserved))
         self.failed_items.add(unit, item, group)
 
+    def next_plan(self, wait: float | None) -> float | None:
+        """The seconds until the next plan: `wait`, unless a chart must be pulled again before that."""
+        retries = (made.generated.retry_after for made in self.instances.values() if made.generated)
+        return min((seconds for seconds in (wait, *retries) if seconds is not None), default=None)
+
     def sharers(self, intent: Intent, world: Tenancy) -> Sharers:
         """The effect of the problems on shared access."""
         return Sharers(intent, world, self.unknown, self.failed_items)

@@ -140,7 +140,7 @@ async def plan_units(
         noted=rendering.noted,
         sources={source: frozenset(units) for source, units in inputs.sources.items()},
         kinds=frozenset(map(resource_of, desired.values())),
-        requeue_after=min(wait or CONDITION_PERIOD, CONDITION_PERIOD) if _uses_clock(intent) else wait,
+        requeue_after=min(wait or CONDITION_PERIOD, CONDITION_PERIOD) if _uses_clock(intent) else rendering.next_plan(wait),
         instances=rendering.instances,
         failed=rendering.failed,
         frozen=frozen,

@@ -38,7 +38,8 @@ class GeneratedValues:
     """
 
     observed: Mapping[Key, Live | None] = field(default_factory=dict)
-    warnings: Sequence[tuple[Reason, str]] = ()  # a condition, and a field that it names
+    warnings: Sequence[tuple[Reason, str]] = ()  # a condition, and the field or the cause that it names
+    retry_after: float | None = None  # seconds until an unreachable repository is tried again
 
 
 @dataclass(frozen=True, slots=True)

@@ -181,12 +181,13 @@ class Registry:
         self._blobs: dict[str, bytes] = {}
         self._tags: dict[str, dict[str, bytes]] = {}
 
-    def add(self, archive: bytes, repository: str = "team/hello", tag: str = "1.0.0", kind: str = LAYER) -> None:
-        """Publish an archive under a tag."""
+    def add(self, archive: bytes, repository: str = "team/hello", tag: str = "1.0.0", kind: str = LAYER) -> str:
+        """Publish an archive under a tag. Returns the digest of its manifest."""
         layer = {"mediaType": kind, "digest": self._blob(archive), "size": len(archive)}
         config = {"mediaType": "application/vnd.cncf.helm.config.v1+json", "digest": self._blob(b"{}"), "size": 2}
         manifest = {"schemaVersion": 2, "mediaType": MANIFEST, "config": config, "layers": [layer]}
         self._tags.setdefault(repository, {})[tag] = json.dumps(manifest).encode()
+        return _digest(self._tags[repository][tag])
 
     def __call__(self, request: Request) -> Answer:
         given = request.headers.get("Authorization")
@@ -219,8 +220,10 @@ class Registry:
         tags = self._tags.get(repository, {})
         known = self._blobs if what == "blobs" else tags | {_digest(each): each for each in tags.values()}
         body = known.get(name)
-        kind = {"Content-Type": MANIFEST} if what == "manifests" else {}
-        return Answer(404) if body is None else Answer(body=body, headers=kind)
+        if body is None:
+            return Answer(404)
+        headers = {"Content-Type": MANIFEST, "Docker-Content-Digest": _digest(body)} if what == "manifests" else {}
+        return Answer(body=body, headers=headers)
 
     def _blob(self, content: bytes) -> str:
         self._blobs[_digest(content)] = content

@@ -69,7 +69,8 @@ spec:
                             pattern: ^(https?|oci)://
                             minLength: 1
                           name:
-                            description: The name of the chart.
+                            description: The name of the chart. For a chart in a registry, `NAME@sha256:...` pins it by its
+                              digest.
                             type: string
                             minLength: 1
                           version:

@@ -1,7 +1,7 @@
 """Caches pulled chart archives on disk, and evicts the least used first. Concurrent requests for a chart share one pull.
 
 The folder is private, and `close` deletes it. A failure is cached for as long as the failed pull took, so that consecutive
-requests do not each wait for an unreachable repository.
+requests do not each wait for an unreachable repository. While it is unreachable, the last archive stays in use.
 """
 
 import asyncio
@@ -9,7 +9,7 @@ import shutil
 import sys
 from collections import OrderedDict
 from collections.abc import Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from os import environ, getpid
 from pathlib import Path
 from time import monotonic
@@ -58,10 +58,11 @@ class Archive:
     size: int
     remote_schema: bool
     good_until: float  # a time of the monotonic clock
+    outage: str = ""  # why the last attempt to pull it again has failed
 
 
 class Archives:
-    """Pulls charts, and caches up to `ROOM` bytes of them. A version that is not exact is cached for `latest` seconds.
+    """Pulls charts, and caches up to `ROOM` bytes of them. A range of versions is pulled again after `latest` seconds.
 
     The cache uses at most half of the temporary file system. The rest is for running pulls and for helm.
     """
@@ -104,6 +105,11 @@ class Archives:
             task.add_done_callback(lambda done: self._finish_pull(key, done))
         return await asyncio.shield(self._pulls[key])  # a cancelled caller does not cancel the pull for the others
 
+    def outage(self, chart: ChartRef) -> str:
+        """Why `get` returns an archive that may be outdated, or an empty string."""
+        kept = self._cache.get(chart.digest)
+        return kept.outage if kept else ""
+
     async def close(self) -> None:
         """Cancel the running pulls and remove the folder. Safe to call again."""
         tasks = list(self._pulls.values())
@@ -129,6 +135,10 @@ class Archives:
                 took = monotonic() - started
                 log.warning("chart not pulled", chart=str(chart), problem=problem, seconds=round(took, 3))
                 now = monotonic()
+                if isinstance(problem, RepositoryUnreachable) and key in self._cache:
+                    self._cache[key] = replace(self._cache[key], good_until=now + self._latest, outage=problem.message)
+                    self._cache.move_to_end(key)
+                    return self._cache[key]
                 self._failures = {each: failure for each, failure in self._failures.items() if failure[0] > now}
                 self._failures[key] = (now + took, problem)
                 raise
@@ -157,7 +167,7 @@ class Archives:
             if "pulled" not in said:
                 into.unlink(missing_ok=True)
         if "pulled" in said:
-            good = float("inf") if chart.exact else monotonic() + self._latest
+            good = float("inf") if chart.exact or chart.pinned else monotonic() + self._latest
             pulled = Pulled(**said["pulled"])
             if pulled.digest_mismatch:
                 log.warning("chart does not match the digest in its index", chart=str(chart), digest=pulled.digest)

@@ -19,6 +19,7 @@ class ChartRef:
 
     `version` may be a constraint (`~1.2`), or empty for the latest version that is not a pre-release. `docker_config` is the
     content of a Secret's `.dockerconfigjson`. `username` and `password` take precedence over it.
+    In a registry, `@sha256:...` at the end of `name` or `url` pins the chart by the digest of its manifest.
     """
 
     url: str
@@ -48,6 +49,11 @@ class ChartRef:
     def exact(self) -> bool:
         """True if the version is exact, so that it always names the same archive."""
         return _EXACT.fullmatch(self.version) is not None
+
+    @property
+    def pinned(self) -> bool:
+        """True if a digest names the archive."""
+        return self.url.startswith("oci://") and "@sha256:" in self.url + self.name
 
     @property
     def digest(self) -> str:

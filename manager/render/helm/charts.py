@@ -98,6 +98,10 @@ class Charts:
             await self._programs.of(release.major)
             return (await self._archives.get(release.chart)).digest
 
+    def outage(self, chart: ChartRef) -> str:
+        """Why the last archive of a chart is in use although the repository may have a newer one, or an empty string."""
+        return self._archives.outage(chart)
+
     async def check(self, chart: ChartRef) -> None:
         """Check that the chart can be pulled. Raises RepositoryUnreachable and Invalid."""
         await self._archives.get(chart)

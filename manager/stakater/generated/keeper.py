@@ -13,6 +13,7 @@ import orjson
 
 from apis.intent import WriteOptions
 from apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, text_at
+from apis.reasons import Reason
 from apis.record import SHARED
 from manager.common.pacing import gathered
 from manager.common.plan_memory import check_kept, keep
@@ -22,6 +23,7 @@ from manager.reconcile.rendered import GeneratedValues
 from manager.reconcile.sources import Inputs
 from manager.reconcile.succession import offering
 from manager.render.documents import Document
+from manager.render.helm.archives import RETRY, RepositoryUnreachable
 from manager.stakater.generated.objects import OwnObjects
 from manager.stakater.generated.probing import ChartProbe, probe_template
 from manager.stakater.generated.sources import ChartSource, GoSource, Output
@@ -86,7 +88,10 @@ class Keeper:
                 check_kept()
             records = [self.records[key] for key in self.records.of((unit.key, SHARED))]
             own = OwnObjects(self.inputs, unit.namespace, records, stored.objects if stored else ())
-            rendering = await self._update(source, stored, own)
+            if isinstance(source, GoSource):
+                rendering = await self._update(source, stored, own)
+            else:
+                rendering = await self._update_chart(source, stored, own)
             rendering, live = await self._take_live_values(rendering, own)
             if rendering != stored:
                 await self.store.save(slot, rendering, secret)
@@ -94,8 +99,22 @@ class Keeper:
         earlier = self.results.get(unit.key, GeneratedValues())
         observed = {key: observe(manifest) if manifest else None for key, manifest in live.items()}
         warnings = [] if self.frozen else field_warnings(rendering.objects, self.kept)
-        self.results[unit.key] = GeneratedValues({**earlier.observed, **observed}, (*earlier.warnings, *warnings))
+        retry_after = earlier.retry_after
+        if isinstance(source, ChartSource) and source.outage and not self.frozen:
+            warnings.append((Reason.REPOSITORY_UNREACHABLE, source.outage))
+            retry_after = RETRY
+        self.results[unit.key] = GeneratedValues({**earlier.observed, **observed}, (*earlier.warnings, *warnings), retry_after)
         return list(map(_document, rendering.objects)), rendering.hooks
+
+    async def _update_chart(self, source: ChartSource, stored: StoredRendering | None, own: OwnObjects) -> StoredRendering:
+        """Without an archive, as after a restart during an outage, the stored rendering is used while its inputs are the same."""
+        if source.archive:
+            return replace(await self._update(source, stored, own), chart=source.chart, archive=source.archive)
+        if stored is not None and stored.chart == source.chart:
+            basis = await self._basis(replace(source, archive=stored.archive), stored.basis)
+            if change_of(stored.basis, basis) in (Change.NONE, Change.CAPABILITIES):
+                return stored
+        raise RepositoryUnreachable(source.outage)
 
     async def _update(self, source: GoSource | ChartSource, stored: StoredRendering | None, own: OwnObjects) -> StoredRendering:
         """The rendering for the current inputs."""

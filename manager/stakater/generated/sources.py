@@ -1,13 +1,15 @@
 """Describes a Go template or a chart of any API group, so that the keeper can recognise its inputs and render it again."""
 
 from collections.abc import Awaitable, Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 from apis.meta import Ref
 from manager.render.documents import Document, GoJob
 from manager.render.helm.api_stub import Lookup
 from manager.render.helm.chart import Release
+from manager.render.helm.charts import Charts, RepositoryUnreachable
 from manager.render.output import RenderedText
 from policy.kube.capabilities import Capabilities
 from policy.ssa.payload import digest_of
@@ -15,6 +17,8 @@ from policy.stakater.generated.stored import Basis
 
 Output = tuple[Sequence[Document], tuple[Ref, ...]]
 """The documents of one rendering, and the Helm hooks that are left out of them."""
+
+RenderChart = Callable[[Capabilities | None, Lookup | None], Awaitable[Output]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,8 +34,28 @@ class GoSource:
 class ChartSource:
     """A chart. Without capabilities, `render` gives helm no cluster."""
 
-    basis: Basis
-    render: Callable[[Capabilities | None, Lookup | None], Awaitable[Output]]
+    render: RenderChart
+    basis_for: Callable[[str], Basis]  # by the digest of an archive
+    chart: str  # `StoredRendering.chart`
+    archive: str = ""  # its digest; empty if no archive is available
+    outage: str = ""  # why the repository is unreachable
+
+    @property
+    def basis(self) -> Basis:
+        """The basis for its archive."""
+        return self.basis_for(self.archive)
+
+
+async def chart_source(charts: Charts, release: Release, render: RenderChart, values: Basis | None = None) -> ChartSource:
+    """Pull the chart. An unreachable repository is no error yet, because a stored rendering may make the archive unnecessary."""
+    chart = release.chart
+    source = ChartSource(
+        render, partial(chart_basis, release, values=values), digest_of([chart.place, chart.name, chart.version])
+    )
+    try:
+        return replace(source, archive=await charts.digest(release), outage=charts.outage(chart))
+    except RepositoryUnreachable as problem:
+        return replace(source, outage=problem.message)
 
 
 def go_basis(job: GoJob, parameters: Any, text: RenderedText) -> Basis:

@@ -14,7 +14,7 @@ from manager.render.helm.chart import ChartRef, Release
 from manager.stakater.chart_output import parse_chart
 from manager.stakater.errors import with_reason
 from manager.stakater.generated.keeper import Keeper
-from manager.stakater.generated.sources import ChartSource, Output, chart_basis
+from manager.stakater.generated.sources import Output, chart_source
 from manager.stakater.library import library
 from manager.stakater.v1.request import REPOSITORY, RenderRequest
 from manager.stakater.v1.sources import SourceObjects
@@ -59,7 +59,7 @@ async def _render_chart(
         output = await charts.render_anew(replace(release, capabilities=capabilities), lookup)
         return await _installed_documents(plan_ctx, output), ()
 
-    documents, _ = await keeper.render(request.unit, ChartSource(chart_basis(release, await charts.digest(release)), render))
+    documents, _ = await keeper.render(request.unit, await chart_source(charts, release, render))
     return list(documents)
 
 

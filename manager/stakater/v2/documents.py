@@ -17,7 +17,7 @@ from manager.render.output import RenderedText
 from manager.render.pool import Renderer
 from manager.stakater.chart_output import parse_chart
 from manager.stakater.errors import with_reason
-from manager.stakater.generated.sources import ChartSource, GoSource, Output, chart_basis, go_basis
+from manager.stakater.generated.sources import ChartSource, GoSource, Output, chart_source, go_basis
 from manager.stakater.library import Library
 from manager.stakater.v2.release import ReadSecret, chart_of, release_of
 from policy.kube.capabilities import Capabilities
@@ -131,8 +131,7 @@ class Engines:
                 return await self._chart_output(
                     await charts.render(replace(release, capabilities=await self.sources.read_capabilities()))
                 )
-            basis = chart_basis(release, await charts.digest(release), _changing_values(helm, context, values))
-            return await self.keep(ChartSource(basis, render))
+            return await self.keep(await chart_source(charts, release, render, _changing_values(helm, context, values)))
         except Problem as problem:
             raise executing(problem) from problem
 

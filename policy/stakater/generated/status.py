@@ -18,6 +18,9 @@ MAX_NAMED = 5
 
 MAX_NAME_LENGTH = 200
 
+_MAX_LENGTHS = {Reason.REPOSITORY_UNREACHABLE: 600}
+"""The warnings that name a cause instead of a field."""
+
 _MESSAGES = {
     Reason.REGENERATED_ON_EDIT: (
         "a change of the template, the chart or a parameter generates {} again, because no `lookup` keeps the value:"
@@ -26,6 +29,10 @@ _MESSAGES = {
     Reason.GENERATED_VALUES_UNVERIFIED: (
         "Copyhold has kept earlier generated values, so {} may not match them or the current template: check the value."
         f" If it is wrong, give the annotation {ROTATE_GENERATED} on this instance a new value, which replaces all passwords"
+    ),
+    Reason.REPOSITORY_UNREACHABLE: (
+        "{}: the instance uses the chart that was pulled last, and Copyhold retries every minute."
+        " If this condition stays, check the repository and its credentials"
     ),
 }
 
@@ -71,7 +78,7 @@ def warning_messages(warnings: Collection[tuple[Reason, str]]) -> dict[Reason, s
     """The message of each warning condition."""
     messages = {}
     for reason, text in _MESSAGES.items():
-        names = sorted({name[:MAX_NAME_LENGTH] for found, name in warnings if found is reason})
+        names = sorted({name[: _MAX_LENGTHS.get(reason, MAX_NAME_LENGTH)] for found, name in warnings if found is reason})
         more = f" and {len(names) - MAX_NAMED} more" if len(names) > MAX_NAMED else ""
         if names:
             messages[reason] = text.format(", ".join(names[:MAX_NAMED]) + more)
@@ -79,6 +86,7 @@ def warning_messages(warnings: Collection[tuple[Reason, str]]) -> dict[Reason, s
 
 
 def reported_warnings(parent: Parent) -> dict[Reason, str]:
-    """The current warning conditions. They stay while the Template cannot be rendered."""
+    """The current warnings about generated values. They stay while the Template cannot be rendered."""
     conditions = parent.status.get("conditions") or ()
-    return {Reason(condition["type"]): condition["message"] for condition in conditions if condition["type"] in _MESSAGES}
+    lasting = _MESSAGES.keys() - {Reason.REPOSITORY_UNREACHABLE}
+    return {Reason(condition["type"]): condition["message"] for condition in conditions if condition["type"] in lasting}

@@ -41,6 +41,9 @@ class StoredRendering:
     restores: Mapping[str, str] = field(default_factory=dict)  # by target, the last restore whose values were taken
     previous_inputs: str = ""
     previous_objects: Objects = field(default=(), repr=False)
+    # Release 0.4.0 ignores further fields here, but rejects them in the basis.
+    chart: str = ""  # a digest of the chart's URL, name and version
+    archive: str = ""  # the digest of the archive that these had selected
 
     @property
     def generated(self) -> Objects:
@@ -75,6 +78,8 @@ def decode(data: bytes) -> StoredRendering:
             restores=stored["restores"],
             previous_inputs=stored["previous_inputs"],
             previous_objects=tuple(map(_object, stored["previous_objects"])),
+            chart=stored.get("chart", ""),
+            archive=stored.get("archive", ""),
         )
     except (zlib.error, KeyError, TypeError) as error:
         raise ValueError("not a stored rendering") from error

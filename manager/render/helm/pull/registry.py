@@ -1,4 +1,4 @@
-"""Pulls a chart from an OCI registry: the manifest of a tag, then the archive layer (distribution API, always over TLS)."""
+"""Pulls a chart from an OCI registry: the manifest of a tag or a digest, then the archive (distribution API, over TLS)."""
 
 import json
 import re
@@ -21,8 +21,10 @@ LAYERS: Final = frozenset({"application/vnd.cncf.helm.chart.content.v1.tar+gzip"
 ALIASES: Final = {"docker.io": "registry-1.docker.io", "index.docker.io": "registry-1.docker.io"}
 PAGES: Final = 20
 _REFERENCE = re.compile(
-    r"oci://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\])(:\d{1,5})?((?:/[a-z0-9]+(?:[._-]+[a-z0-9]+)*)+)(?::([\w.-]{1,128}))?"
+    r"oci://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\])(:\d{1,5})?((?:/[a-z0-9]+(?:[._-]+[a-z0-9]+)*)+)(?::([\w.+-]{1,128}))?"
 )
+_DIGEST = re.compile(r"sha256:[0-9a-f]{64}")
+_TAG = re.compile(r"\w[\w.-]{0,127}", re.ASCII)
 _EXACT = re.compile(r"v?\d+\.\d+\.\d+([-+][0-9A-Za-z.+-]+)?")
 _STRICT = re.compile(r"\d+\.\d+\.\d+([-+][0-9A-Za-z.+-]+)?")
 _PARAMETER = re.compile(r'(\w+)=(?:"([^"]*)"|([^\s",]+))')
@@ -36,18 +38,38 @@ def speaks(url: str) -> bool:
 def pull(web: Web, job: PullJob) -> bytes:
     """Pull the job's chart from `<url>/<name>`. If that fails and `<url>` ends with the name, try `<url>`. Raises PullError."""
     whole = job.url.rstrip("/")
+    if "@" in whole.rpartition("/")[2]:  # a digest ends a reference
+        return fetch(web, job, whole)
+    name = re.split("[:@]", job.name)[0]
     try:
         return fetch(web, job, f"{whole}/{job.name}".rstrip("/"))
     except Unreachable:
-        if not whole.endswith(f"/{job.name}"):
+        if not whole.endswith(f"/{name}"):
             raise
-    return fetch(web, job, whole)
+    return fetch(web, job, whole + job.name.removeprefix(name))
 
 
 def fetch(web: Web, job: PullJob, reference: str) -> bytes:
-    """Pull a reference. Its tag selects the version, or else the job's version does. Raises PullError."""
+    """Pull a reference. Its digest or its tag selects the version, or else the job's version does. Raises PullError."""
     session = _Session(web, job, _parse_reference(reference))
-    return session.archive(session.place.tag or _tag(session, job.version))
+    if session.place.digest:
+        _check_tag(session, job.version)
+    return session.archive(session.place.digest or session.place.tag or _tag(session, job.version))
+
+
+def _check_tag(session: "_Session", version: str) -> None:
+    """As in helm, a version beside a digest must name the same chart, unless the registry has no such tag."""
+    wanted = version.replace("+", "_")
+    tag = session.place.tag or wanted
+    if tag != wanted and _EXACT.fullmatch(version):
+        raise InvalidChart(f"the reference has the tag {tag}, but the version is {version}: remove the tag")
+    found = session.digest_of(tag) if _TAG.fullmatch(tag) else None
+    if found not in (None, session.place.digest):
+        raise InvalidChart(f"version {tag} has the digest {found} in the registry: correct the version or the pinned digest")
+
+
+class _NotFound(Unreachable):
+    """The registry answers with 404."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +77,7 @@ class _Reference:
     host: str  # with its port
     repository: str
     tag: str
+    digest: str  # of the manifest
 
     @property
     def base(self) -> str:
@@ -62,13 +85,16 @@ class _Reference:
 
 
 def _parse_reference(reference: str) -> _Reference:
-    found = _REFERENCE.fullmatch(reference)
+    name, pin, digest = reference.partition("@")
+    found = _REFERENCE.fullmatch(name)
     if found is None:
         raise InvalidChart(
             "the reference is not of the form oci://HOST/PATH, with a path of lower-case letters, digits, '.', '_' and '-'"
         )
+    if pin and not _DIGEST.fullmatch(digest):
+        raise InvalidChart("the text after @ is not a digest: write sha256: and 64 lower-case hexadecimal digits")
     host, port, path, tag = (found[group] or "" for group in (1, 2, 3, 4))
-    return _Reference(ALIASES.get(host, host) + port, path.removeprefix("/"), tag)
+    return _Reference(ALIASES.get(host, host) + port, path.removeprefix("/"), tag.replace("+", "_"), digest)
 
 
 def _tag(session: "_Session", wanted: str) -> str:
@@ -92,20 +118,32 @@ class _Session:
         self._login = basic(job.username, job.password) or _docker_config_login(job.docker_config, place)
         self._authorization = ""
 
-    def archive(self, tag: str) -> bytes:
-        """The archive of a tag."""
-        manifest = _json(self._get(f"{self.place.base}/manifests/{tag}", self._limits.document, Accept=MANIFEST))
-        layers = manifest.get("layers")
+    def digest_of(self, tag: str) -> str | None:
+        """The digest of a tag's manifest, or None if the registry has no such tag."""
+        try:
+            return _digest(self._manifest(tag).body)
+        except _NotFound:
+            return None
+
+    def _manifest(self, name: str) -> HttpAnswer:
+        return self._get(f"{self.place.base}/manifests/{name}", self._limits.document, Accept=MANIFEST)
+
+    def archive(self, name: str) -> bytes:
+        """The archive of a tag or a digest."""
+        manifest = self._manifest(name)
+        if self.place.digest not in ("", _digest(manifest.body)):
+            raise Unreachable("the manifest from the registry does not match the pinned digest: check the registry")
+        layers = _json(manifest).get("layers")
         for layer in layers if isinstance(layers, list) else ():
             if isinstance(layer, dict) and layer.get("mediaType") in LAYERS:
                 return self._layer(str(layer.get("digest")))
         raise InvalidChart("the artifact with that name is not a chart")
 
     def _layer(self, digest: str) -> bytes:
-        if not re.fullmatch(r"sha256:[0-9a-f]{64}", digest):
+        if not _DIGEST.fullmatch(digest):
             raise InvalidChart("the digest of the chart in the registry is not SHA-256")
         body = self._get(f"{self.place.base}/blobs/{digest}", self._limits.archive).body
-        if f"sha256:{sha256(body).hexdigest()}" != digest:
+        if _digest(body) != digest:
             raise Unreachable("the archive does not match the digest in the registry")
         return body
 
@@ -131,7 +169,7 @@ class _Session:
         if answer.status in REFUSED:
             raise unauthorized(answer.status, given=bool(self._login))
         if answer.status == 404:
-            raise Unreachable(f"the registry has no {self.place.repository} in that version")
+            raise _NotFound(f"the registry has no {self.place.repository} in that version")
         if answer.status != 200:
             raise Unreachable(f"the registry answers with {answer.status}")
         return answer
@@ -169,6 +207,10 @@ class _Session:
         if not isinstance(token, str) or not token.isascii() or not token.isprintable():
             raise Unreachable("the registry returned no token")
         return token
+
+
+def _digest(content: bytes) -> str:
+    return f"sha256:{sha256(content).hexdigest()}"
 
 
 def _json(answer: HttpAnswer) -> dict[str, Any]:

@@ -220,6 +220,23 @@ async def test_exact_version_is_cached_and_the_latest_is_pulled_again(
     assert host.count(".tgz") == pulls
 
 
+async def test_the_last_archive_of_a_range_is_used_only_with_the_same_credentials(
+    start: Start, repository: Repository, hello: Hello
+) -> None:
+    repository.add(chart())
+    charts = start(latest=0.0)
+    release = hello(version="~1.0")
+    digest = await charts.digest(release)
+    repository.special["/index.yaml"] = lambda _: Answer(429)
+    assert await charts.digest(release) == digest
+    assert "returned 429" in charts.outage(release.chart)
+    await refused(charts, hello(version="~1.0", username="other", password="other").chart)
+
+    repository.special.clear()
+    await charts.check(release.chart)
+    assert not charts.outage(release.chart)
+
+
 async def test_least_recently_used_archives_are_evicted(
     charts: Charts, repository: Repository, hello: Hello, folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -85,10 +85,12 @@ spec:
                         - name
                         properties:
                           name:
-                            description: The name of the chart.
+                            description: The name of the chart. For a chart in a registry, `NAME@sha256:...` pins it by its
+                              digest.
                             type: string
                           version:
-                            description: The version of the chart. Defaults to the latest version in the repository.
+                            description: The version of the chart, or a range such as `~1.2`. Defaults to the latest version
+                              in the repository.
                             type: string
                           repoUrl:
                             description: 'The URL of the repository: `https://...`, or `oci://...` for a registry.'
