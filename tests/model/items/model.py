@@ -63,7 +63,10 @@ class World:
         self.shared |= {key for key, (_, items) in self.targets.items() if len(items) > 1}
 
     def accept_removals(self, existing):
-        """A failed item need not keep a shared target that the spec has dropped."""
+        """A failed item need not keep a shared target that the spec has dropped, or a Secret after it has left its Tenant."""
+        for key in self.targets.keys() - existing:
+            if key[1] == TOKEN and self.targets[key][1] <= {item for item in self.having(*FAILING) if item[0] in self.flags}:
+                del self.targets[key]
         for key in self.shared - existing:
             if COMMON not in self.flags or (CENTRAL in self.flags and key[0] != CENTRAL):
                 self.targets.pop(key, None)

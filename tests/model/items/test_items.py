@@ -19,6 +19,7 @@ REGRESSIONS = [
     "toggle common + toggle central + item n1 x 1 + item n2 x 1; item n1 x odd; item n2 x deleted; item n1 x deleted",
     "toggle common + item n2 y 2 + item n2 x 1; item n2 x vague; toggle common",
     "toggle common + toggle central + item n1 x 1 + item n1 y 1; item n1 x invalid + item n1 y invalid; toggle central",
+    "toggle common + item n2 x 1; toggle unscoped + toggle n2 + item n2 x odd",
 ]
 
 
