@@ -73,11 +73,13 @@ def unyielding(decision: Decision, conflicts: Mapping[str, str]) -> dict[str, st
 def is_restricted(owner: Owner, decision: Decision | None) -> bool:
     """Whether admission must check a request of this parent against the platform's protection.
 
-    That covers every kind of write, and a protection that begins after the plan. Nothing may refuse the revocation of a permit.
+    That covers every kind of write, and a protection that begins after the plan. Of a permit, only an apply under a known guard
+    is checked: nothing may refuse its revocation, and admission takes a permit of an earlier release for the platform's.
     """
-    is_apply = decision is not None and decision.item.desired is not None
-    if not owner.local or (owner.temporary and not is_apply):
+    if not owner.local:
         return False
+    if owner.temporary:
+        return decision is not None and decision.item.desired is not None and bool(decision.item.guards)
     if decision is None or decision.item.guards:
         return True
     return not any(hold.manager in decision.item.offered_by for hold in decision.item.above)

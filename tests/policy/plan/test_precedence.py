@@ -148,8 +148,9 @@ def test_neither_force_nor_an_agreement_takes_a_field_of_the_platform(force, exp
     [
         pytest.param(OWNER, None, False, id="the platform"),
         pytest.param(replace(LOCAL, temporary=True), None, False, id="a permit"),
-        pytest.param(replace(LOCAL, temporary=True), item(None, live(hold()), record()), False, id="a revocation"),
-        pytest.param(replace(LOCAL, temporary=True), item(WANT, live(hold())), True, id="the apply of a permit"),
+        pytest.param(replace(LOCAL, temporary=True), under(FIELDS, None, known=record()), False, id="a revocation"),
+        pytest.param(replace(LOCAL, temporary=True), item(WANT, live(hold())), False, id="a permit without a guard"),
+        pytest.param(replace(LOCAL, temporary=True), under(FIELDS), True, id="the apply of a permit"),
         pytest.param(LOCAL, None, True, id="a local parent"),
         pytest.param(LOCAL, item(WANT, live(hold())), True, id="no other parent is known"),
         pytest.param(LOCAL, item(WANT, live(TENANTS), offered_by=(TENANTS.manager,)), True, id="an offer of an equal"),
