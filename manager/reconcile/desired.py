@@ -56,9 +56,7 @@ class Rendering:
     unmerged: list[Desired] = field(default_factory=list)  # each accepted rendering, with its own unit and item
     faults: list[tuple[str, Ref | None]] = field(default_factory=list)  # for `whole_items`
     withheld: list[Desired] = field(default_factory=list)  # the renderings of the failed items
-    incomplete_items: FailedItems = field(
-        default_factory=FailedItems
-    )  # `failed_items`, without those that have only lost a target
+    incomplete_items: FailedItems = field(default_factory=FailedItems)  # not those that have only lost a target
 
     def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None, group: GroupRef = NO_GROUP) -> None:
         """Record a problem. The desired targets of this unit are then not fully known."""

@@ -159,5 +159,5 @@ def _orphan_label(found: Manifest) -> list[Manifest]:
 def _check_as_planned(key: Key, planned: Live, found: Live, owner: Owner) -> None:
     if found.uid != planned.uid:
         raise Stale(f"{key} was replaced while it was being orphaned")
-    if not owner.native and found.retention != planned.retention:
+    if not owner.traits.native_status and found.retention != planned.retention:
         raise Stale(f"the deletion policy of {key} changed after it was planned")

@@ -149,7 +149,7 @@ async def test_all_units_of_a_ready_parent_are_rendered_only_for_a_target_that_i
         (want(creation="TakeOver"), "", False, False),
         (want(creation="Merge", condition="true"), "", False, False),
         (want(write_options=WriteOptions(owner={"uid": OTHER})), "", True, True),
-        (want(write_options=WriteOptions(owner={"uid": OTHER})), "operator", True, False),
+        (want(write_options=WriteOptions(owner={"uid": OTHER})), "instance", True, True),
     ],
 )
 def test_a_target_is_kept_only_for_a_parent_that_can_take_it_over(desired, controller, kin, joins):

@@ -46,7 +46,8 @@ GONE = "no | no | -"
 UNKNOWN = "not known | any | any"
 ANOTHERS = "yes | yes | by another existing parent with the same field manager"
 FINALIZING = "any | terminating, with this parent's finalizer | yes"
-KEPT = "no | yes, with an annotation that keeps it | yes, by a v2 instance"
+KEPT = "no | yes, with an annotation that keeps it | yes, by an instance"
+INSTALLED = "yes, from a chart's `crds/` | yes | no"
 LEFT_TO_OTHERS = "no | terminating, with other finalizers only | yes, by a v2 instance"
 RESTORED = "yes | yes | restored"
 INHERITED = "yes | yes | by the Capsule replication that this parent replaces"
@@ -96,6 +97,14 @@ ROWS = [
             ("a locked object, TakeOver", item(TAKER, live(GUARD), **GUARDED)),
             ("a locked object that is shared already", item(WANT, live(hold(), GUARD), record(), **GUARDED)),
         )
+    ),
+    row(
+        INSTALLED,
+        item(want(write_options=WriteOptions(crd_file=True)), live()),
+        Verb.SKIP,
+        Reason.CONDITION_NOT_MET,
+        "helm leaves such a CRD unchanged too",
+        id="a CRD that exists already",
     ),
     row(
         OFFERED_BY_TENANT,
