@@ -109,7 +109,10 @@ class Peers:
         namespaces = {key.namespace for key in removals}
         if not plan.owner.traits.has_groups and self._parent.namespace:
             namespaces.add(self._parent.namespace)  # the instances beside it can render objects elsewhere too
-        for other in filter(_may_take_over, await self.reaching(namespaces)):
+        risks_data = any(has_data(removal.item.record) for removal in removals.values())
+        for other in await self.reaching(namespaces):
+            if not _may_take_over(other, risks_data=risks_data):
+                continue
             for key, claim in (await self._claims_of(other, plan.owner, removals)).items():
                 claims.setdefault(key, []).append(claim)
         return claims
@@ -313,11 +316,11 @@ def _ready(parent: Parent) -> str:
     return str(ready["status"]) if ready.get("observedGeneration") == parent.generation else "Unknown"
 
 
-def _may_take_over(other: Parent) -> bool:
-    """Whether a parent may still adopt a target. An instance that is Ready has adopted all of its targets."""
+def _may_take_over(other: Parent, *, risks_data: bool) -> bool:
+    """Whether a parent may still adopt a target. A Ready instance has adopted all, unless its Template was just edited."""
     if other.deleting or other.traits.temporary:
         return False
-    return other.traits.has_groups or _ready(other) != "True"
+    return other.traits.has_groups or risks_data or _ready(other) != "True"
 
 
 def _can_join(desired: Desired, decision: Decision, *, kin: bool) -> bool:

@@ -7,8 +7,7 @@ from apis.intent import Group
 from apis.meta import Key, Ref, text_at
 from apis.problems import Invalid
 from apis.record import Record
-from policy.kube.contents import has_data
-from policy.plan.containers import CRD
+from policy.kube.contents import CRD, has_data
 from policy.plan.items import FailedItems, has_rendered, without_rivals
 from policy.plan.order import distinct
 from policy.ssa.payload import Desired

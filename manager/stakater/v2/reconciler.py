@@ -42,6 +42,7 @@ from manager.stakater.library import library, unenforced
 from manager.stakater.v2.dryrun import DryRunVerdict, dry_run
 from manager.stakater.v2.outputs import OutputValues, discover, parameters_of, read_outputs
 from manager.stakater.v2.report import build_status, resolved_parameters
+from policy.kube.contents import has_data
 from policy.kube.timestamps import format_time
 from policy.plan.backoff import FORBIDDEN_CAP
 from policy.plan.decide import Decision, Verb
@@ -140,7 +141,10 @@ class _Reconcile:
             return
         leaving = plan.having(filter(_is_unwanted, plan.decisions))
         self.state.put_removals(leaving)
-        self.result.merge(await prune(replace(self.ctx, patience=0.0), self.state, leaving, self._save_inventory))
+        self.state.retries.keep(proposal.wanted)
+        risks_data = any(has_data(removal.item.record) for removal in leaving.removals)
+        ctx = self.ctx if risks_data else replace(self.ctx, patience=0.0)  # the Template of its next parent may follow
+        self.result.merge(await prune(ctx, self.state, leaving, self._save_inventory))
         await self._succeed(made, made.template)
 
     async def _release_terminating(self, plan: Plan) -> Plan:

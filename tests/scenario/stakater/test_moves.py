@@ -12,6 +12,7 @@ from tests.support.crds import conditions_of
 from tests.support.edits import BINDING
 from tests.support.stage import config_map, group
 from tests.support.templates import LEGACY, OUTPUT_FINALIZER, V1, TemplateStage, labelled
+from tests.support.timeouts import BRIEF
 
 EVERYTHING = [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}]
 CLAIM = ref("v1", "PersistentVolumeClaim", "data") | {
@@ -115,6 +116,21 @@ def test_a_claim_moves_from_an_instance_with_its_uid(stage, team, old, new, how)
     if new in ("global", "tenant") or new == old:
         stage.api.delete(second).expect(200, 202)
         stage.gone(team.at(settings()))
+
+
+@pytest.mark.parametrize("kind", ["v1", "v2"])
+def test_a_claim_moves_if_the_old_template_is_edited_just_before_the_new_one(stage, kind):
+    team = Team(stage)
+    stage.manager(patience=BRIEF)
+    first, second = team.parent(kind, "old", CLAIM), team.parent(kind, "new", config_map("new"))
+    for instance in (first, second):
+        stage.ready(instance)
+    uid = team.live(CLAIM)["metadata"]["uid"]
+    team.render_only("old", config_map("old"))
+    stage.there(team.at(config_map("old")))
+    team.render_only("new", CLAIM)
+    eventually(lambda: second["metadata"]["uid"] in str(team.live(CLAIM)))
+    assert team.live(CLAIM)["metadata"]["uid"] == uid
 
 
 @pytest.mark.parametrize("kind", ["v1", "v2"])
