@@ -97,6 +97,11 @@ class Kind:
         """The name of its CustomResourceDefinition."""
         return f"{self.plural}.{self.group}"
 
+    @property
+    def house(self) -> str:
+        """`Parent.manager` without the UID."""
+        return f"{self.field_manager}/{self.kind.lower()}"
+
     def __str__(self) -> str:
         return f"{self.kind}.{self.group}"
 
@@ -210,7 +215,7 @@ class Parent:
     @property
     def manager(self) -> str:
         """The name under which it owns targets: its field manager, unless its kind shares one (`policy.ssa.ownership`)."""
-        return f"{self.kind.field_manager}/{self.kind.kind.lower()}/{self.uid}"
+        return f"{self.kind.house}/{self.uid}"
 
     def __str__(self) -> str:
         return self.kind.title(self.object)

@@ -50,7 +50,7 @@ def _is_forged(hold: Holding, parent: Parent, other: Parent | None) -> bool:
 def _local_houses() -> frozenset[str]:
     """The `Holding.house` of the kinds whose objects are all local."""
     local = (kind for kind in parents(EVERY) if kind.namespaced and kind.of_platform is None)
-    return frozenset(f"{kind.field_manager}/{kind.kind.lower()}" for kind in local)
+    return frozenset(kind.house for kind in local)
 
 
 def _is_local(hold: Holding, other: Parent | None) -> bool:

@@ -145,7 +145,7 @@ def _is_copyhold_metadata(place: Place) -> bool:
 
 
 def _field_manager(uid: str) -> str:
-    return f"{KIND.field_manager}/{KIND.kind.lower()}/{uid}"
+    return f"{KIND.house}/{uid}"
 
 
 def _describe_target(old: Manifest, owner: OwningInstance, template: Manifest) -> str:
