@@ -334,7 +334,7 @@ _VARIABLES = {
     ),
     "remedy": (
         "(variables.known.size() == variables.holders.size() ? '' : 'find its name with `copyhold explain '"
-        " + variables.kind + '/' + variables.name + variables.where + '`; ')"
+        " + variables.kind + '/' + variables.name + (variables.place == '' ? '' : ' -n ' + request.namespace) + '`; ')"
         " + (variables.permits.size() > 0 || variables.holder.contains('the resourcepermit ')"
         " ? 'the object cannot be changed while the permit is active. ' + variables.withoutPermit"
         " + 'To end the permit, run: copyhold permit expire '"

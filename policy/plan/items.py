@@ -276,6 +276,7 @@ def _refusal(rendering: Desired, rival: Desired | Record | None) -> Invalid:
     remedy = "put the item's name and namespace into the target's name"
     if isinstance(rival, Record) and has_data(rival):
         remedy += "; if that other item is deleted, the present target is then deleted with its data"
+        remedy += "; to keep the name, delete that item, and deselect this one until the target is pruned"
     return Invalid(Reason.DUPLICATE_TARGET, f"{rendering.sources[0]}: {rendering.ref} is also a target of {other}: {remedy}")
 
 

@@ -145,7 +145,7 @@ def test_a_refusal_names_object_parent_and_remedy(bench: Bench, settings: Manife
     message = refused(bench.user.delete(settings), NAME)
     assert message.partition("request: ")[2] == (
         f"ConfigMap settings in namespace {bench.namespace} is protected by the tenantresource with UID f00d: "
-        f"find its name with `copyhold explain ConfigMap/settings --namespace {bench.namespace}`; "
+        f"find its name with `copyhold explain ConfigMap/settings -n {bench.namespace}`; "
         "remove the object from the spec of the parent. To delete it and have it created again, set policy.protect: false there. "
         f"If the parent no longer exists, run: copyhold release ConfigMap settings --namespace {bench.namespace}"
     )

@@ -54,7 +54,8 @@ def _from_registry(web: Web, job: PullJob, url: str) -> bytes:
 
 def _choose(job: PullJob, offered: list[IndexEntry]) -> IndexEntry:
     if not offered:
-        raise Unreachable(f"the repository has no chart {job.name!r}")
+        hint = ": a digest works only with an oci:// URL" if "@" in job.name else ""
+        raise Unreachable(f"the repository has no chart {job.name!r}{hint}")
     version = choose(job.version, (entry.version for entry in offered))
     if version is None:
         raise Unreachable(f"the repository has no version {job.version or 'that is not a pre-release'!r} of it")
