@@ -108,7 +108,8 @@ class Peers:
 
         namespaces = {key.namespace for key in removals}
         if not plan.owner.traits.has_groups and self._parent.namespace:
-            namespaces.add(self._parent.namespace)  # the instances beside it can render objects elsewhere too
+            world = self._plan_ctx.tenancy  # the other instances of its team can render objects elsewhere too
+            namespaces.update((self._parent.namespace, *world.members(world.owner.get(self._parent.namespace, ""))))
         risks_data = any(has_data(removal.item.record) for removal in removals.values())
         for other in await self.reaching(namespaces):
             if not _may_take_over(other, risks_data=risks_data):
@@ -180,8 +181,11 @@ class Peers:
         for key, problem in found.unknown.items():
             if key in found.unlikely and not has_data(removals[key].item.record):
                 continue  # one odd item of the other parent must not keep all targets of that kind
-            named_by_kin = kin and key in named
-            if named_by_kin or isinstance(problem, Unavailable):
+            if other.traits.has_groups:
+                may_want = (kin and key in named) or isinstance(problem, Unavailable)
+            else:  # a chart can render anything, but an instance that fails must not delay every removal
+                may_want = key in named or has_data(removals[key].item.record)
+            if may_want:
                 keys.append(key)
         needed = await gathered(self._is_needed(other, owner, removals[key], found.desired.get(key)) for key in keys)
         keys = list(compress(keys, needed))
@@ -232,11 +236,12 @@ class Peers:
 
         # Rendering all units of a parent is costly. If it is Ready, that is done only for the targets that it names or manages.
         least = Mention.PATTERN if _ready(other) == "True" and not are_managed else Mention.POSSIBLE
+        is_renamed = other.template is not None and other.template == self._parent.template and not other.status.get("size")
         groups = []
         asked = set[Key]()
         named = set[Key]()
         for group in intent.groups:
-            mentions = Mentions(group)
+            mentions = Mentions(self._plan_ctx.instances.with_texts(group) if self._plan_ctx.instances else group)
             found = {}
             async for key in paced(keys):
                 how = mentions(key)
@@ -245,7 +250,7 @@ class Peers:
             if found:
                 groups.append(group)
             asked.update(found)
-            named.update(key for key, how in found.items() if how >= Mention.PATTERN)
+            named.update(key for key, how in found.items() if how >= Mention.PATTERN or is_renamed)
 
         loop = asyncio.get_running_loop()
         started = loop.time()

@@ -50,6 +50,9 @@ class InstanceSource(Protocol):
     def may_freeze(self, parent: Parent, intent: Intent) -> bool:
         """Whether the targets may be frozen after this rendering."""
 
+    def with_texts(self, group: Group) -> Group:
+        """The group with the manifests and the Go template of its Template, for `Mentions`."""
+
 
 class Refresh(Protocol):
     """Corrects the cached tenancy with consistent reads."""

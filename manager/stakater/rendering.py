@@ -1,6 +1,7 @@
 """Connects the planner to the renderers of Template Operator's API groups."""
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from datetime import datetime
 
 from apis.intent import Family, Group, Intent
@@ -40,6 +41,14 @@ class TemplateSource(Library):
         """The units whose targets are left unchanged."""
         template = self.templates(intent.instance.template) if intent.instance else None
         return frozen_namespaces(parent, intent, template, namespaces)
+
+    def with_texts(self, group: Group) -> Group:
+        """The group with the manifests and the Go template of its Template, for `Mentions`."""
+        template = self.templates(group.instance.template) if group.instance else None
+        if template is None:
+            return group
+        sources = template.get("spec") or template.get("resources") or {}
+        return replace(group, targets=tuple(sources.get("manifests") or ()), template=sources.get("gotemplate") or "")
 
     async def sync(self, parent: Parent, intent: Intent) -> None:
         """Wait for the cache before a final rendering, and before reporting a Template as missing (ADR 31)."""

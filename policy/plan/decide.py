@@ -81,7 +81,10 @@ REPLICATED = "a Capsule replication has applied the object: take it over with `c
 
 _TAKING = "the object keeps its UID, and counts as created from now on"
 
-TAKEN_OVER = "another instance manages the object: use another name, or delete that instance, which then hands the object over"
+TAKEN_OVER = (
+    "another instance manages the object: use another name, or delete that instance;"
+    " it hands the object over to an instance of its own namespace or Tenant, and otherwise deletes it"
+)
 """The message for an object that another parent manages through a field manager that both parents share."""
 
 OLD_KEYS = "it has keys that are no longer rendered, and an edit of the Template removes them too"

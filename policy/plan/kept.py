@@ -43,6 +43,14 @@ def own_controller(found: Manifest, owner: Owner) -> str:
     return uid if is_applied or uid == owner.parent else ""
 
 
+def former_controller(item: Item, found: Manifest, owner: Owner) -> str:
+    """The `own_controller` that an orphan must lose: it is kept, or another parent manages it without that reference."""
+    uid = own_controller(found, owner)
+    others = (entry_of(found, hold.manager) or {} for hold in item.held)
+    has_moved = bool(item.held) and all(at(fields, reference_path(uid)) is None for fields in others)
+    return uid if has_moved or is_kept(item, owner) else ""
+
+
 def is_installed_by_another(item: Item, desired: Desired, live: Live, owner: Owner) -> bool:
     """Whether a CRD from a chart's `crds/` folder exists without this instance. One from Template Operator is adopted."""
     if not desired.write_options.crd_file or is_managed(item, owner):

@@ -22,7 +22,7 @@ from manager.reconcile.ssa import (
     try_read,
 )
 from policy.plan.decide import Decision, Owner, Verb, after_delete
-from policy.plan.kept import is_kept, own_controller
+from policy.plan.kept import former_controller
 from policy.plan.left_behind import release_command
 from policy.plan.leftovers import UNKNOWN_FIELDS
 from policy.plan.records import settle
@@ -85,7 +85,7 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     found = await try_read(options.cluster, owner, decision, required=has_merged(decision))
     found = found or await read_unchanged_metadata(options.cluster, owner, decision)
     check_unchanged(decision, found)
-    safe = before_release(found, owner.manager, await _heirs(options, decision)) if owner.traits.has_groups else found
+    safe = before_release(found, owner.manager, await _heirs(options, decision)) if not owner.temporary else found
     operations = replacing(found, entries_of(safe)) + leave(safe, member(decision, owner))
     if decision.labels_orphan:
         operations += _orphan_label(found)
@@ -136,8 +136,7 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     former_owners = decision.former_owners
     if decision.verb == Verb.ORPHAN and not owner.traits.in_controller:
         former_owners |= {owner.parent}
-    if is_kept(decision.item, owner):
-        former_owners |= {own_controller(found, owner)}
+    former_owners |= {former_controller(decision.item, found, owner)}
     for reference in reversed(found["metadata"].get("ownerReferences") or ()):
         if reference["uid"] in former_owners:  # the garbage collector would delete the target with that owner
             operations += without_owner(found, reference["uid"])

@@ -10,7 +10,8 @@ from tests.scenario.stakater.test_kept import exists
 from tests.support.api import Manifest, eventually, ref
 from tests.support.crds import conditions_of
 from tests.support.edits import BINDING
-from tests.support.stage import config_map, group
+from tests.support.interleaving import Interleaved
+from tests.support.stage import RBAC, config_map, group
 from tests.support.templates import LEGACY, OUTPUT_FINALIZER, V1, TemplateStage, labelled
 from tests.support.timeouts import BRIEF
 
@@ -161,3 +162,56 @@ def test_a_renamed_instance_keeps_its_generated_password(stage, kind):
     stage.gone(first)
     stage.ready(database.instance)
     assert database.content() == before
+
+
+@pytest.mark.e2e(but="v2")
+@pytest.mark.parametrize("new", ["cluster", "v2"])
+def test_a_cluster_scoped_object_loses_its_reference_to_the_old_template(stage, team, new):
+    role = ref(f"{RBAC}/v1", "ClusterRole", stage.name("moving")) | {"rules": []}
+    first = team.parent("v1", "old", role)
+    stage.ready(first)
+    stage.ready(team.parent(new, "new", role))
+    stage.delete(first)
+    assert "ownerReferences" not in stage.read(role)["metadata"]
+
+
+@pytest.mark.essential
+def test_a_binding_that_has_moved_to_a_v1_instance_ends_with_it(stage, team):
+    first = stage.global_resource("old", group(team.at(BINDING), policy={"protect": False}), scope="None")
+    stage.ready(first)
+    second = team.parent("v1", "new", BINDING)
+    stage.ready(second)
+    stage.delete(first)
+    stage.delete(second)
+    assert not team.live(BINDING).get("subjects")
+
+
+@pytest.mark.parametrize("fault", ["a parameter", "a missing Template"])
+def test_an_instance_that_cannot_be_rendered_keeps_the_data_that_it_may_want(stage, team, fault):
+    first = team.parent("v1", "old", CLAIM, settings(a="1"))
+    stage.ready(first)
+    template = stage.template("new", CLAIM, parameters=[{"name": "SIZE", "required": True}])
+    if fault == "a missing Template":
+        stage.delete(template)
+    stage.failed(stage.instance("new", template, team.space))
+    stage.api.delete(first).expect(200, 202)
+    stage.gone(team.at(settings()))
+    waiting = stage.becomes(first, lambda live: "HandoverPending" in conditions_of(live))
+    assert ("for up to 300 s" in conditions_of(waiting)["HandoverPending"]["message"]) == (fault == "a missing Template")
+    team.live(CLAIM)
+
+
+def test_a_claim_that_is_adopted_while_its_instance_is_finalized_loses_its_owner_reference(stage):
+    team = Team(stage)
+
+    def adopt():
+        stage.ready(team.parent("v2", "new", CLAIM, sync=False))
+
+    def looks_for_heirs(call):
+        return (call.verb, call.resource.kind) == ("list", "GlobalTenantResource") and stage.api.get(team.at(CLAIM)).status == 200
+
+    Interleaved(stage, looks_for_heirs, adopt).start()
+    first = team.parent("v1", "old", CLAIM, sync=False)
+    stage.ready(first)
+    stage.delete(first)
+    assert "ownerReferences" not in team.live(CLAIM)["metadata"]
