@@ -50,7 +50,7 @@ from apis.stakater.marks import DELETION_POLICY
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.decision import PRUNES, WRITES, Decision, Item, Owner, Verb
 from policy.plan.kept import is_installed_by_another, is_kept, retention
-from policy.plan.precedence import evicts, unless_locked
+from policy.plan.precedence import evicts, is_evicting, unless_locked
 from policy.plan.provenance import has_lost_ownership, is_earlier_child, is_managed, is_taken_over, restored_origin, was_created
 from policy.plan.remedies import NOT_TAKEN, being_deleted, foreign, left_behind, of_tenant
 from policy.ssa.dropped import has_dropped_keys
@@ -158,6 +158,8 @@ def _decide_existing(item: Item, desired: Desired, live: Live, owner: Owner) -> 
     managed = is_managed(item, owner)
     if is_earlier_child(item, live, owner):
         return Decision(item, Verb.APPLY if managed else Verb.ADOPT, Reason.TAKE_OVER, _TAKING, created=True)
+    if not managed and is_evicting(item, live, owner):
+        return _take_over(item, desired, live, Verb.ADOPT, owner)
     if not managed and not item.kin:
         return _decide_unmanaged(item, desired, live, owner)
     if not managed and item.below and not item.staying:

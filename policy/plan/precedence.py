@@ -102,6 +102,12 @@ def may_be_evicted(item: Item, parent: Parent) -> bool:
     return all(origin.parent != parent.uid for origin in live.origins)
 
 
+def is_evicting(item: Item, live: Live, owner: Owner) -> bool:
+    """Whether this parent has inherited the entries of local parents, and was interrupted before its apply."""
+    is_pending = item.record is not None and item.record.pending
+    return is_pending and bool(live.taken_from) and not live.holdings and owner.manager in live.appliers
+
+
 def evicts(item: Item, desired: Desired) -> bool:
     """Whether an edit of a locked target with `creation: TakeOver` removes the local parents that share it."""
     policy = desired.policy

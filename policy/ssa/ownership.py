@@ -134,6 +134,7 @@ class Live:
     taken_from: str = ""  # the value of the annotation TAKEN_FROM
     writers: tuple[Writer, ...] = ()  # the other clients, if it counts as created by a parent
     heirs: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `heirs_in`
+    appliers: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `applied_by`
 
     def held_by(self, manager: str) -> Holding | None:
         """The holding of this holder, if managedFields prove one."""
@@ -157,6 +158,7 @@ def observe(manifest: Manifest) -> Live:
         unguarded=bool(unguarded(metadata)),
         replications=tuple(filter(None, map(replication_of, metadata.get("managedFields") or ()))),
         heirs=heirs_in(metadata),
+        appliers=tuple(applied_by(manifest)),
         foreign_reference=bool(live.controller) and _others_refer(metadata, live.controller),
     )
 

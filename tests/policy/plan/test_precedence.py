@@ -179,6 +179,19 @@ def test_the_platform_joins_local_parents_only_if_they_all_offer_the_object():
     assert possible_kin(replace(given, offered_by=(TENANTS.manager, second.manager))) == given.held
 
 
+@pytest.mark.parametrize(
+    ("pending", "appliers", "reason"),
+    [
+        pytest.param(True, (OWNER.manager,), Reason.TAKE_OVER, id="it has inherited the fields"),
+        pytest.param(True, (), Reason.FOREIGN, id="only the annotation"),
+        pytest.param(False, (OWNER.manager,), Reason.FOREIGN, id="it has begun no write"),
+    ],
+)
+def test_the_platform_completes_an_interrupted_move_from_a_tenant(pending, appliers, reason):
+    found = replace(live(), taken_from=TENANTS.title, appliers=appliers)
+    assert decide(item(WANT, found, record(uid="", created=False, pending=pending)), OWNER).reason == reason
+
+
 TAKER = want(creation="TakeOver")
 
 
