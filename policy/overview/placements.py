@@ -8,7 +8,7 @@ from apis.kind import EVERY, parents
 from apis.meta import ACTIVE_UNTIL_PREFIX, Key, Manifest, Ref, text_at
 from policy.ssa.baseline_values import owned_fields, recorded_values
 from policy.ssa.field_sets import ANNOTATIONS, readable
-from policy.ssa.origin import PERMIT_MANAGER, origins
+from policy.ssa.origin import PERMIT_MANAGER, display_title, origins
 from policy.ssa.ownership import Holding, summarize
 
 _KINDS = {kind.house: kind.kind for kind in parents(EVERY)}
@@ -34,7 +34,7 @@ def placements_of(live: Manifest) -> Iterator[Placement]:
         origin = stated.get(holding.parent)
         if origin is not None and not origin.is_about(key):  # a copy of a target, with all its metadata
             continue
-        title = origin.title.replace("//", "/").replace("/", " ", 1) if origin else ""
+        title = display_title(origin.title) if origin else ""
         until, overrides = _permit_terms(live, holding) if holding.manager.startswith(PERMIT_MANAGER) else ("", ())
         unnamed = f"{_KINDS.get(holding.house, 'Parent')} with the UID {holding.parent}"
         yield Placement(title or unnamed, holding.parent, key, holding.mark == "created", holding.protects, until, overrides)

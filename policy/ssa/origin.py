@@ -101,6 +101,18 @@ def unnamed_permits(metadata: Manifest) -> list[str]:
     return sorted({*uids, *(key.removeprefix(ACTIVE_UNTIL_PREFIX) for key in keys)})
 
 
+def earlier_permits(metadata: Manifest) -> list[str]:
+    """Those of the unnamed permits whose metadata admission guards."""
+    labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
+    uids = unnamed_permits(metadata) if MANAGED in labels else ()
+    return [uid for uid in uids if f"{ACCOUNT_PREFIX}{uid}" in annotations and f"{ORIGIN_PREFIX}{uid}" not in annotations]
+
+
+def display_title(title: str) -> str:
+    """The title of an origin as messages show it: `<Kind> <namespace>/<name>`."""
+    return title.replace("//", "/").replace("/", " ", 1)
+
+
 def _target(key: Key) -> str:
     return f"{key.kind}.{key.group}/{key.namespace}/{key.name}"
 

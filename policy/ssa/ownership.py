@@ -34,7 +34,16 @@ from policy.kube.velero import EXCLUDE_LABEL
 from policy.ssa.field_sets import Fields, fields_of, key_of
 from policy.ssa.fields import at
 from policy.ssa.lineage import fingerprint
-from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, Origin, origins, protection_in, unguarded
+from policy.ssa.origin import (
+    PERMIT_MANAGER,
+    PERMIT_TITLE,
+    Origin,
+    display_title,
+    earlier_permits,
+    origins,
+    protection_in,
+    unguarded,
+)
 from policy.ssa.payload import KEEP, digest_of, is_mark
 from policy.ssa.retention import Retention, retention_of
 from policy.ssa.writers import Writer, applied_by_parents, clients, writers_of
@@ -77,7 +86,7 @@ def library_title(manifest: Manifest, holder: str) -> str:
     """The display name of an owner of the Python library that manages this object."""
     _, group, kind, uid = holder.split("/")
     title = next((one.title for one in origins(manifest["metadata"]) if one.parent == uid and one.title), "")
-    return title.replace("//", "/").replace("/", " ", 1) or f"a {kind}.{group}"
+    return display_title(title) or f"a {kind}.{group}"
 
 
 @cache
@@ -137,6 +146,7 @@ class Live:
     writers: tuple[Writer, ...] = ()  # the other clients, if it counts as created by a parent
     heirs: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `heirs_in`
     appliers: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `applied_by`
+    earlier_permits: tuple[str, ...] = field(default=(), compare=False)  # only if it was read
 
     def held_by(self, manager: str) -> Holding | None:
         """The holding of this holder, if managedFields prove one."""
@@ -159,6 +169,7 @@ def observe(manifest: Manifest) -> Live:
         lists=any(key.startswith(LISTS_PREFIX) for key in metadata.get("annotations") or ()),
         unguarded=bool(unguarded(metadata)),
         replications=tuple(filter(None, map(replication_of, metadata.get("managedFields") or ()))),
+        earlier_permits=tuple(earlier_permits(metadata)),
         heirs=heirs_in(metadata),
         appliers=tuple(applied_by(manifest)),
         foreign_reference=bool(live.controller) and _others_refer(metadata, live.controller),

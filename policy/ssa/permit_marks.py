@@ -7,10 +7,10 @@ Admission lets only the controller and an administrator write metadata for which
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, ADDED_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Key, Manifest
+from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, ADDED_PREFIX, MANAGED, PARENT_PREFIX, Key, Manifest
 from policy.kube.velero import is_restored_by_velero
 from policy.ssa.entries import predates_object
-from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, origins, unnamed_permits
+from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, earlier_permits, origins
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,8 +38,7 @@ def permit_marks(key: Key, metadata: Manifest) -> Iterator[PermitMarks]:
     if MANAGED not in labels:
         return
     named = {one.parent: one for one in origins(metadata) if one.title.startswith(PERMIT_TITLE) and one.names(key, one.title, "")}
-    unnamed = (uid for uid in unnamed_permits(metadata) if f"{ORIGIN_PREFIX}{uid}" not in annotations)
-    for uid in (*named, *unnamed):
+    for uid in (*named, *earlier_permits(metadata)):
         label, user = labels.get(f"{PARENT_PREFIX}{uid}"), annotations.get(f"{ACCOUNT_PREFIX}{uid}")
         if label is None or user is None:
             continue
