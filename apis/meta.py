@@ -29,6 +29,7 @@ LISTS_PREFIX = f"merged-lists.{GROUP}/"
 ORPHAN_PREFIX = f"orphan.{GROUP}/"
 OVERRIDDEN_PREFIX = f"overridden.{GROUP}/"
 ADDED_PREFIX = f"added-fields.{GROUP}/"
+SHARED_PREFIX = f"shared-fields.{GROUP}/"
 LINEAGE_PREFIX = f"lineage.{GROUP}/"
 LOCAL_PREFIX = f"local.{GROUP}/"
 

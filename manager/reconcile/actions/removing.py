@@ -26,6 +26,7 @@ from policy.plan.decide import Decision, Owner, Verb, after_delete
 from policy.plan.ownership.kept import former_controller
 from policy.plan.ownership.returning import may_return, orphan_digest
 from policy.plan.records import settle
+from policy.plan.writing.overrides import before_end
 from policy.plan.writing.write_options import has_merged, member
 from policy.removal.left_behind import release_command
 from policy.removal.leftovers import UNKNOWN_FIELDS
@@ -89,7 +90,10 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     found = await try_read(options.cluster, owner, decision, required=has_merged(decision))
     found = found or await read_unchanged_metadata(options.cluster, owner, decision)
     check_unchanged(decision, found)
-    safe = before_release(found, owner.manager, await _heirs(options, decision)) if not owner.temporary else found
+    if owner.temporary:
+        safe = before_end(decision.item, owner, found)
+    else:
+        safe = before_release(found, owner.manager, await _heirs(options, decision))
     operations = replacing(found, entries_of(safe)) + leave(safe, member(decision, owner))
     if decision.labels_orphan:
         operations += _orphan_label(found)

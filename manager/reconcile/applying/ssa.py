@@ -13,7 +13,7 @@ from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.planning.live import read_metadata, resource_of
 from policy.plan.decide import Decision, Owner, to_apply
 from policy.plan.ownership.precedence import is_restricted, unyielding
-from policy.plan.writing.overrides import concerns_exception, with_exception
+from policy.plan.writing.overrides import concerns_exception, with_earlier_owners, with_exception
 from policy.plan.writing.write_options import (
     PreparedApply,
     looks,
@@ -154,27 +154,27 @@ async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> Prepare
 
     Raises Blocked (ControllerTaken), Stale if the object was replaced since planning, and the problems of reading.
     """
-    writing = await _prepare(cluster, owner, decision)
-    if not concerns_exception(decision, owner):
-        return writing
-    found = await read(cluster, owner, decision)
-    check_unchanged(decision, found)
-    metadata = writing.body["metadata"] | {"resourceVersion": found["metadata"]["resourceVersion"]}
-    return with_exception(replace(writing, body=writing.body | {"metadata": metadata}), owner, found)
-
-
-async def _prepare(cluster: Cluster, owner: Owner, decision: Decision) -> PreparedApply:
-    required = looks(decision)
-    reads = required or may_release_maps(decision)
+    required = looks(decision) or concerns_exception(decision, owner)
+    reads = required or may_release_maps(decision) or records_added_fields(decision, owner)
     if reads and (found := await try_read(cluster, owner, decision, required=required)):
-        return prepare_apply(decision, owner, found, await stored_entries(cluster, owner, decision, found))
-    if records_added_fields(decision, owner) and (found := await try_read(cluster, owner, decision, required=False)):
-        return prepare_recorded(decision, owner, found)
+        return await _prepare_for(cluster, owner, decision, found)
 
     desired = decision.item.desired
     if decision.item.live is None and desired is not None and desired.policy.merge_lists:
         return prepare_create(decision, owner, await stored_entries(cluster, owner, decision, {}))
     return PreparedApply(decision, to_apply(decision, owner, pinned=True))
+
+
+async def _prepare_for(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> PreparedApply:
+    """Build the request for this version of the object."""
+    if looks(decision) or may_release_maps(decision):
+        writing = prepare_apply(decision, owner, found, await stored_entries(cluster, owner, decision, found))
+    else:
+        writing = prepare_recorded(decision, owner, found)
+    if concerns_exception(decision, owner):
+        check_unchanged(decision, found)
+        writing = with_exception(writing, owner, found)
+    return with_earlier_owners(writing, owner, found)
 
 
 async def stored_entries(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> Lists:

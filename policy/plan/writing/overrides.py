@@ -8,7 +8,7 @@ from apis.reasons import Reason
 from policy.plan.decision import Decision, Item, Owner
 from policy.plan.messages.failures import some
 from policy.plan.ownership.exceptions import may_have_exceptions, overridable
-from policy.plan.writing.write_options import PreparedApply
+from policy.plan.writing.write_options import PreparedApply, records_added_fields
 from policy.ssa.baseline_values import (
     Values,
     owned_fields,
@@ -23,6 +23,7 @@ from policy.ssa.field_sets import Fields, fields_of, readable
 from policy.ssa.overriding import changed_fields
 from policy.ssa.ownership import Holding, summarize
 from policy.ssa.payload import Desired
+from policy.ssa.shared_fields import shared_fields, with_shared_fields, without_later_owners
 from policy.ssa.simulate import replacement_patch
 from policy.ssa.transfer import rendered
 
@@ -106,3 +107,23 @@ def restoring_patch(item: Item, found: Manifest, mine: Holding) -> list[Manifest
 
 def _ending_fields(item: Item, found: Manifest, mine: Holding) -> Fields:
     return owned_fields(found, [mine]) - owned_fields(found, _active(item))
+
+
+def with_earlier_owners(writing: PreparedApply, owner: Owner, found: Manifest) -> PreparedApply:
+    """The apply of a permit to a protected target, with the record that `before_end` needs."""
+    item = writing.decision.item
+    if item.desired is None or not records_added_fields(writing.decision, owner) or not _is_guarded(item, owner):
+        return writing
+    mine = summarize(found).held_by(owner.manager)
+    fields = shared_fields(found, item.desired, (*item.held, mine) if mine else item.held)
+    return replace(writing, body=with_shared_fields(writing.body, owner.parent, fields))
+
+
+def before_end(item: Item, owner: Owner, found: Manifest) -> Manifest:
+    """The object with the managedFields from which a permit's release removes all that it has added."""
+    mine = summarize(found).held_by(owner.manager)
+    return without_later_owners(found, mine, item.held) if mine and _is_guarded(item, owner) else found
+
+
+def _is_guarded(item: Item, owner: Owner) -> bool:
+    return not owner.local and any(hold.protects for hold in item.held)

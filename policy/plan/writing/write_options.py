@@ -135,10 +135,12 @@ def records_added_fields(decision: Decision, owner: Owner) -> bool:
 
 
 def prepare_recorded(decision: Decision, owner: Owner, found: Manifest) -> PreparedApply:
-    """Build a permit's apply to an adopted object, with the record of the fields that this version of the object lacks."""
+    """Build a plain apply for this version of the object. A permit records in it the fields that an adopted object lacks."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied
-    manifest = with_added_fields(desired.manifest, found, owner.parent, adopting=decision.verb == Verb.ADOPT)
+    manifest = desired.manifest
+    if records_added_fields(decision, owner):
+        manifest = with_added_fields(manifest, found, owner.parent, adopting=decision.verb == Verb.ADOPT)
     item = replace(decision.item, desired=replace(desired, manifest=manifest))
     body = to_apply(replace(decision, item=item), owner, pinned=True)
     body["metadata"].setdefault("resourceVersion", found["metadata"]["resourceVersion"])

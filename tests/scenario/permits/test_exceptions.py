@@ -201,3 +201,33 @@ def test_the_review_the_commands_and_a_metric_show_the_exception(permits, server
     assert "the permit releases its fields" in explained
     assert "nothing: the object is no longer rendered" not in explained
     assert _share(it.manager.controller.states[it.parent["metadata"]["uid"]]).overridden == 1
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("force", [False, True])
+def test_a_tenant_cannot_keep_added_fields_by_applying_them_too(permits, force):
+    def service(*ports):
+        return ref("v1", "Service", "web", permits.home) | {"spec": {"ports": list(ports)}}
+
+    it = Baseline(permits)
+    it.render(quota(pods="10"), service({"name": "web", "port": 80}))
+    it.stage.ready(it.parent)
+    added = (quota(permits.home, services="50"), service({"name": "debug", "port": 22}))
+    template = permits.global_template("add", group(*added, policy=FORCED | {"force": force}), **TERMS)
+    first = given(permits, template)
+    for target in added:
+        it.stage.api.apply(target | {"spec": it.stage.read(target)["spec"]}, manager="tenant").expect(200)
+    second = overlap(permits, it.manager, template, first)
+    pass_time(it.manager, minutes=5)
+    ends(permits, first)
+    it.has(pods="10", services="50")
+    expire(permits, second)
+    it.has(pods="10")
+    assert [port["port"] for port in it.stage.read(service())["spec"]["ports"]] == [80]
+
+
+def test_a_field_that_the_tenant_had_before_the_permit_stays(permits):
+    it = Baseline(permits, protection="Fields")
+    it.stage.api.apply(quota(permits.home, services="3"), manager="tenant").expect(200)
+    expire(permits, given(permits, it.offer("same", pods="50", services="3")))
+    it.has(pods="10", services="3")
