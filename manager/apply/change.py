@@ -32,9 +32,6 @@ from policy.tenancy import terminating
 _FIRST = ("CustomResourceDefinition", "Tenant", "Namespace", "ClusterRole", "Role")
 """The kinds that other objects need, in the order of their creation."""
 
-_HANDLED = ("of an earlier output", "is left out, because you", "its Tenant is unknown")
-"""The warnings of `copyhold rbac` that do not apply: the command deletes obsolete roles, and its plan names what is unknown."""
-
 _KIND_DELAYS = (0.2, 0.5, 1.0, 2.0, 4.0)
 """The seconds between the attempts to create an object of a new CRD."""
 
@@ -185,7 +182,8 @@ async def _role_change(session: Session, planner: Planner, parents: Sequence[Par
         for key, manifest in output.objects.items()
         if key not in wanted and not await planner.reader.get(SERVICE_ACCOUNTS, key.namespace, key.name, metadata=True)
     ]
-    warnings = [text for text in dict.fromkeys(output.warnings) if not any(words in text for words in _HANDLED)]
+    # The notes do not apply: the command deletes obsolete roles, and its plan names what is unknown.
+    warnings = list(dict.fromkeys(output.warnings))
     return RoleChange(live, live | interim, wanted, role_writes(live, interim), accounts, warnings)
 
 

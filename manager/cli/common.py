@@ -35,6 +35,9 @@ ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 NAMESPACE = "copyhold-system"
 TENANT_TARGETS = 50_000
 """The value of `MAX_TENANT_TARGETS`, whose module is too slow to import for `--help`."""
+NEEDS_USER = 3
+"""The exit code of `apply`, `status` and `confirm` for a parent that waits for a user."""
+
 PATIENCE = 120.0
 """Seconds in which a command retries a request that the server has asked it to repeat."""
 PROGRESS_DELAY = 1.0

@@ -64,7 +64,7 @@ def rbac(names: tuple[str, ...], scope: str, **given: Any) -> int:
     if not (names or sources.paths):
         raise click.UsageError("name a parent, as in `copyhold rbac gtr/baseline`, or a file, as in `copyhold rbac -f FILE`")
     output = in_loop(_build(sources, names, scope))
-    for warning in dict.fromkeys(output.warnings):
+    for warning in dict.fromkeys(output.warnings + output.notes):
         say(f"copyhold: warning: {warning}")
     if sources.offline and output.without_status:
         say(f"copyhold: note: {_NO_INVENTORY}")

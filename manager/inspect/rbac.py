@@ -49,6 +49,7 @@ class RbacOutput:
 
     objects: dict[Key, Manifest] = field(default_factory=dict)
     warnings: list[str] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)  # the warnings about obsolete roles and an unknown tenancy
     without_status: bool = False  # the inventory of some parent is unknown
 
 
@@ -94,7 +95,7 @@ async def rbac(
         outline = await builder.add(subject, instances.get(key))
         if subject.kind is globaltenantresource.KIND and any(map(instance_kind, written_kinds(outline.groups))):
             await builder.add_instances(subject, await rendered_instances(rendering, subject))
-    builder.output.warnings += [f"{each.kind} is left out, because {each.message}" for each in dict.fromkeys(omissions)]
+    builder.output.notes += [f"{each.kind} is left out, because {each.message}" for each in dict.fromkeys(omissions)]
     # A permit starts as soon as its ServiceAccount exists, and fails if the roles are not there yet.
     ordered = sorted(builder.output.objects.items(), key=lambda item: item[0].kind == "ServiceAccount")
     return replace(builder.output, objects=dict(ordered))
@@ -121,6 +122,9 @@ class _Builder:
 
     def _warn(self, subject: Parent, *messages: str) -> None:
         self.output.warnings += [f"{subject}: {message}" for message in messages]
+
+    def _note(self, subject: Parent, *messages: str) -> None:
+        self.output.notes += [f"{subject}: {message}" for message in messages]
 
     async def subject(self, ref: Ref) -> Parent | None:
         """The object as it is after the files are applied. For a permit it is its template, or None if that is unknown."""
@@ -235,7 +239,8 @@ class _Builder:
             return Outline(instance.groups, home=subject.namespace, shared=True, records=records), None
         intent = subject.intent()
         outline, warnings = of_parent(replace(intent, groups=tuple(map(outlined, intent.groups))), self.cache.tenancy, records)
-        self._warn(subject, *warnings)
+        report = self._warn if subject.namespace in self.cache.tenancy.owner else self._note
+        report(subject, *warnings)
         return outline, intent.identity
 
     async def _add_account(self, subject: Parent, explicit: Identity | None, records: Sequence[Record]) -> Identity:
@@ -289,12 +294,12 @@ class _Builder:
             try:
                 listing = await reader.list(await reader.any_version(*kind), fields=f"metadata.name={name}", metadata=True)
             except Unreadable as problem:
-                self._warn(subject, f"obsolete objects of an earlier output are not reported, because {problem.denied}")
+                self._note(subject, f"obsolete objects of an earlier output are not reported, because {problem.denied}")
                 return
             keys = (Key(*kind, text_at(each, "metadata", "namespace"), name) for each in listing.items)
             for key in (key for key in keys if key not in self.output.objects):
                 command = f"kubectl delete {key.kind.lower()} {name}{f' -n {key.namespace}' if key.namespace else ''}"
-                self._warn(subject, f"a {key.kind} of an earlier output is no longer needed: run `{command}`")
+                self._note(subject, f"a {key.kind} of an earlier output is no longer needed: run `{command}`")
 
 
 def _is_printed(manifest: Manifest) -> bool:

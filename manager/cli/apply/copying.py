@@ -98,7 +98,7 @@ async def _export(session: Session, parent: Parent, files: Folder, options: Opti
     manifests = [parent.object]
     if not options.skip_rbac:
         output = await rbac(session.planner_for([parent], files), [parent.ref], RoleScope(options.scope))
-        for warning in dict.fromkeys(output.warnings):
+        for warning in dict.fromkeys(output.warnings + output.notes):
             say(f"copyhold: warning: {warning}")
         manifests = [*output.objects.values(), parent.object]
     click.echo("".join(f"---\n{to_yaml(manifest)}" for manifest in manifests), nl=False)

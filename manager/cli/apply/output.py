@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from apis.kind import Parent
 from apis.meta import Key
 from manager.apply.session import Forecast
-from manager.cli.common import put, say
+from manager.cli.common import NEEDS_USER, put, say
 from manager.cli.plan_output import PlanLine, text
 from manager.cli.plan_output.targets import row
 from policy.apply.grants import Grants
@@ -13,9 +13,6 @@ from policy.apply.progress import Outcome, State, argument
 from policy.plan.messages.failures import counted
 from policy.rbac.permissions import Permission, rules
 from policy.removal.confirmations import confirm_command
-
-NEEDS_USER = 3
-"""The exit code for a parent that waits for a user."""
 
 _STYLES = {State.READY: "green", State.DELETED: "green", State.FAILED: "red", State.NEEDS_USER: "yellow"}
 

@@ -8,9 +8,8 @@ from apis.kind import Parent
 from apis.problems import Blocked, Gone, Unavailable
 from apis.reasons import Reason
 from manager.cli.apply.question import ask
-from manager.cli.common import MANAGER, connect, put, say
+from manager.cli.common import MANAGER, NEEDS_USER, connect, put, say
 from manager.cli.rollout_status import find_parent
-from manager.cli.status.report import NEEDS_USER
 from manager.cli.watching import first_version
 from manager.kube.client import ApiCluster
 from manager.overview.confirming import confirm, read_confirmations

@@ -9,13 +9,13 @@ from typing import NamedTuple
 from apis.copyhold.tenant import KIND as TENANT
 from apis.kind import Kind
 from apis.meta import Manifest
+from manager.cli.common import NEEDS_USER
 from manager.overview.controller_health import ControllerHealth, Health
 from manager.overview.subjects import Source
 from policy.findings.collect import findings
 from policy.findings.finding import Finding, Urgency
 from policy.kube.timestamps import format_time
 
-NEEDS_USER = 3
 FAILED = 4
 
 _EXIT_CODES = {Urgency.ACCESS: FAILED, Urgency.FAILED: FAILED, Urgency.WAITING: NEEDS_USER, Urgency.NOTE: 0}
