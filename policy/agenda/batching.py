@@ -68,7 +68,8 @@ def is_independent(plan: Plan, scope: ScopeKind) -> bool:
         if item.desired is None:
             continue
         in_own_namespace = scope != ScopeKind.TENANT and item.key.namespace == item.desired.unit
-        unchanged = item.record is not None and item.record.payload == item.desired.digest
+        record = item.record
+        unchanged = record is not None and record.payload == item.desired.digest and record.sharers == item.desired.sharers
         if not in_own_namespace and not unchanged:
             return False
     return True

@@ -1,12 +1,18 @@
 """How the units of a large parent are divided into batches."""
 
 from collections import Counter
+from dataclasses import replace
 
 import pytest
 
+from apis.intent import ScopeKind
 from apis.meta import Key
-from policy.agenda.batching import next_batch
+from apis.record import SHARED
+from policy.agenda.batching import is_independent, next_batch
 from policy.inventory import Layout, shard_order
+from policy.plan.decide import Item, decide
+from policy.plan.order import Plan
+from tests.support.build import OWNER, record, want
 
 UNITS = sorted((f"team-{number}" for number in range(1000)), key=shard_order)
 
@@ -30,3 +36,11 @@ def test_most_target_records_belong_to_one_batch():
     """Ten targets in each namespace need 16 TargetRecords. Batches of exactly 50 namespaces would need 35 writes."""
     touched = Counter(number for batch in batches(50) for number in {Layout(16).number(Key("", "", unit, "")) for unit in batch})
     assert touched.total() <= 20
+
+
+@pytest.mark.parametrize(("sharers", "independent"), [("/a/ /b/", True), ("/a/ /b/ /c/", False), ("", False)])
+def test_no_batch_changes_the_sharers_of_a_target(sharers, independent):
+    """A concurrent batch would store the list that it had read before."""
+    target = replace(want(kind="Secret", namespace="central"), unit=SHARED, sharers=sharers)
+    item = Item(target.key, target, None, record(target, sharers="/a/ /b/"))
+    assert is_independent(Plan(OWNER, (decide(item, OWNER),)), ScopeKind.NAMESPACE) == independent
