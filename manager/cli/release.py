@@ -148,6 +148,8 @@ async def _release_many(cluster: ApiCluster, namespace: str, parent: str, *, del
     unlocked = [target for target in left if target.cleanup.unlocks]
     deleted = [target for target in left if target.cleanup is Cleanup.DELETE]
     chosen = unlocked + deleted
+    if deleted:
+        say("copyhold: warning: the objects show only their last applied policy: omit --delete if you set Orphan after that")
     if chosen and not confirm(f"Unlock {counted(len(unlocked), 'object')}, and delete {len(deleted)}?", yes=yes):
         return 2
     failures = found.failures + await clean_up(cluster, chosen)

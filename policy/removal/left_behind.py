@@ -76,11 +76,9 @@ def cleanup_of(manifest: Manifest, dead: Collection[str], living: Collection[str
 
     marks = {hold.parent: hold.mark for hold in live.holdings}
     origins = [origin for origin in live.origins if origin.names(key, origin.title, origin.user)]
-    labelled = VELERO_LABEL in (manifest["metadata"].get("labels") or {})  # the target of an instance has no origin
-    named = {origin.parent for origin in origins}
-    if labelled:
-        named.update(dead)
-    may_follow = dead if was_restored(manifest) else named - marks.keys()
+    is_from_velero = VELERO_LABEL in (manifest["metadata"].get("labels") or {})  # it may have been restored to another namespace
+    copied = {origin.parent for origin in live.origins if origin not in origins and not is_from_velero}
+    may_follow = dead if was_restored(manifest) else {*dead, *(origin.parent for origin in origins)} - copied - marks.keys()
     if any(uid != parent for uid in may_follow):
         return Cleanup.RESTORED
 

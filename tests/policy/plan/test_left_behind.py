@@ -65,11 +65,12 @@ def test_only_targets_that_the_parent_provably_created_are_deleted(manifest, liv
 
 
 @pytest.mark.parametrize("applied", ["", "2026-01-01T00:00:00Z"])
-def test_the_restored_target_of_an_instance_keeps_its_label(applied: str) -> None:
+@pytest.mark.parametrize("labels", [{"velero.io/restore-name": "nightly"}, {}])
+def test_the_restored_target_of_an_instance_keeps_its_label(applied: str, labels: dict) -> None:
     """Without the label, the restored instance would generate its password again."""
     manifest = target(applied=applied)
     manifest["metadata"]["annotations"] = {}
-    manifest["metadata"]["labels"]["velero.io/restore-name"] = "nightly"
+    manifest["metadata"]["labels"] |= labels
     assert cleanup_of(manifest, ["p"], (), "", delete=False) is Cleanup.RESTORED
 
 
