@@ -57,7 +57,12 @@ def source_deadline(record: Record | None) -> datetime | None:
     return parse_time(change.missing) + SOURCE_WAIT if change and change.missing else None
 
 
-def await_replacement(removal: Decision, record: Record, evidence: Evidence) -> Decision:
+def await_own_replacement(removal: Decision, record: Record, evidence: Evidence) -> Decision:
+    """A replacement whose fields are taken delays no offer. Two parents that swap targets would wait for each other."""
+    return await_replacement(removal, record, evidence, ignored=Reason.FIELD_TAKEN)
+
+
+def await_replacement(removal: Decision, record: Record, evidence: Evidence, ignored: Reason | None = None) -> Decision:
     """A removal waits for the targets that have changed with it. A binding of people waits only for its own replacement."""
     change = withdrawal(record)
     people = evidence.people.get(record.key)
@@ -69,19 +74,19 @@ def await_replacement(removal: Decision, record: Record, evidence: Evidence) -> 
     if people:
         awaited = {str(key) for person in people for key in evidence.applies.replacements.of(record, person)}
     else:
-        awaited = _changed_since(change.number, record, evidence)
+        awaited = _changed_since(change.number, record, evidence, ignored)
     if not awaited:
         return removal
     return removal.postponed(Reason.REPLACEMENT_PENDING, f"it is kept until Copyhold reports Ready for {some(sorted(awaited))}")
 
 
-def _changed_since(withdrawn: int, record: Record, evidence: Evidence) -> set[str]:
+def _changed_since(withdrawn: int, record: Record, evidence: Evidence, ignored: Reason | None) -> set[str]:
     """A target that had already failed and has changed again delays other removals, but not those of roles and bindings."""
     has_present_unit = record.unit in evidence.applies.units  # not if it is shared, or spec.scope has changed
     awaited = set()
     for unit in (record.unit, SHARED) if has_present_unit else evidence.unfinished:
         for failed, change in evidence.unfinished.get(unit, ()):
             number = change.since if grants_access(record.key) else change.number
-            if number >= withdrawn and may_replace(failed, record):
+            if number >= withdrawn and failed.reason != ignored and may_replace(failed, record):
                 awaited.add(str(failed.key))
     return awaited

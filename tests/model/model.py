@@ -54,6 +54,8 @@ def reconcile(world, parent, *, delayed):
             world.claims[parent, key] = Claim(claim.created, claim.policy, payload=claim.payload)
         elif waits := frozenset(one for one in unapplied & (changed | claim.replacements) if one[0] == key[0]):
             need(not claim.heirs)
+            may_move = any(key in wanted(world, other) for other in world.parents)
+            need(not may_move or any(one not in world.objects for one in waits))  # a conflict does not delay an offer
             world.situations.add("a removal waits for its replacement")
             without_waves = claim.without_waves if claim.replacements else "rollout" not in flags
             world.claims[parent, key] = claim._replace(replacements=waits, without_waves=without_waves)

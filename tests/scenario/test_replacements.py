@@ -179,3 +179,26 @@ def test_plan_predicts_what_is_kept_and_the_confirmation(stage, server, tmp_path
     assert "1 to apply" in plan(group(OLD), claim("fast"), **metadata)
     stage.api.merge_patch(parent, {"metadata": metadata, "spec": {"resources": [group(OLD), claim("fast")]}}).expect(200)
     eventually(lambda: it.uid(CLAIM) != uid)
+
+
+@pytest.mark.essential
+def test_two_parents_swap_two_targets_and_edit_them(stage):
+    it = Edits(stage)
+    first, second = (it.parent(name, group(config_map(name, {"key": "old"}))) for name in "ab")
+    uids = [it.uid(config_map(name)) for name in "ab"]
+    it.manager.stop()
+    stage.edit(first, resources=[group(config_map("b", {"key": "first"}))])
+    stage.edit(second, resources=[group(config_map("a", {"key": "second"}))])
+    it.manager.start()
+    stage.ready(first)
+    stage.ready(second)
+    assert [stage.read(it.at(config_map(name)))["data"]["key"] for name in "ab"] == ["second", "first"]
+    assert [it.uid(config_map(name)) for name in "ab"] == uids
+
+
+def test_a_replacement_in_conflict_keeps_a_target_that_no_other_parent_renders(stage):
+    it = Edits(stage)
+    first, _ = (it.parent(name, group(config_map(name, {"key": "old"}))) for name in "ab")
+    it.edit(first, group(config_map("b", {"key": "first"})), ready="False")
+    eventually(lambda: "ReplacementPending" in stage.condition(first, "Ready")["message"])
+    assert it.uid(config_map("a"))
