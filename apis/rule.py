@@ -4,10 +4,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, ClassVar, Self
 
-from pydantic import ConfigDict, GetJsonSchemaHandler, ValidationError, model_validator
+from pydantic import GetJsonSchemaHandler, ValidationError, model_validator
 from pydantic_core import CoreSchema, InitErrorDetails, PydanticCustomError, PydanticUndefined
 
-from apis.meta import Model
+from apis.described import Described
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,13 +31,9 @@ class Rule:
         return {"rule": self.cel, "message": self.message, "reason": self.reason, **place}
 
 
-class Ruled(Model):
-    """A model with validation rules. A subclass that adds rules must include the inherited ones: `rules = Base.rules + (...)`.
+class Ruled(Described):
+    """A model with validation rules. A subclass must include the inherited rules: `rules = Base.rules + (...)`."""
 
-    Field docstrings become the descriptions in the CRD, which `kubectl explain` shows.
-    """
-
-    model_config = ConfigDict(use_attribute_docstrings=True)
     rules: ClassVar[tuple[Rule, ...]] = ()
 
     @model_validator(mode="before")
@@ -64,7 +60,7 @@ class Ruled(Model):
     @classmethod
     def __get_pydantic_json_schema__(cls, core_schema: CoreSchema, handler: GetJsonSchemaHandler) -> dict[str, Any]:
         """Add the CEL rules to the schema."""
-        schema = handler(core_schema)
+        schema = super().__get_pydantic_json_schema__(core_schema, handler)
         served = [rule.validation() for rule in cls.rules if rule.cel]
         if served:
             handler.resolve_ref_schema(schema)["x-kubernetes-validations"] = served

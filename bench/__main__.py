@@ -3,10 +3,11 @@
 import argparse
 import asyncio
 import sys
+from functools import partial
 
 import uvloop
 
-from bench import comparison, console, items, neighbours, shared_console, status
+from bench import commands, comparison, console, items, neighbours, shared_console, status
 from bench.expressions import measure as measure_expressions
 from bench.gotemplates import measure as measure_gotemplates
 from bench.loads import LOADS
@@ -40,6 +41,7 @@ def main() -> int:
     parser.add_argument("--gotemplate", action="store_true", help="only measure a Go template with 900,000 iterations")
     parser.add_argument("--console", action="store_true", help="only measure the console's page of 10,000 targets")
     parser.add_argument("--status", action="store_true", help="only measure `copyhold status` and the overview of 500 parents")
+    parser.add_argument("--commands", action="store_true", help="only measure the commands, and the plan of the wide parent")
     parser.add_argument("--shared-console", action="store_true", help="only measure a console with 50 signed-in users")
     parser.add_argument("--neighbours", nargs="*", choices=LOADS, help="only measure a tenant beside these loads, or beside all")
     parser.add_argument("--items", action="store_true", help="only measure one changed item of forEach among 500 and 5,000")
@@ -65,7 +67,12 @@ def _run(arguments: argparse.Namespace) -> int:
         with _runner() as runner:
             runner.run(shared_console.measure(_say))
         return 0
-    on_real_server = {items.measure: arguments.items, console.measure: arguments.console, status.measure: arguments.status}
+    on_real_server = {
+        items.measure: arguments.items,
+        console.measure: arguments.console,
+        status.measure: arguments.status,
+        partial(commands.measure, arguments): arguments.commands,
+    }
     if measure := next(filter(on_real_server.get, on_real_server), None):
         with RealServer(find()) as real, _runner() as runner:
             runner.run(measure(Stand(real.access), _say))

@@ -5,6 +5,7 @@ from typing import Annotated
 from pydantic import ConfigDict, Field
 
 from apis.copyhold.rollout import RolloutStatus
+from apis.described import Described
 from apis.meta import Condition
 from apis.rule import Ruled
 
@@ -12,11 +13,11 @@ _BY_TYPE = {"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["typ
 _TIME = {"format": "date-time"}
 
 
-class StatusCondition(Condition):
+class StatusCondition(Condition, Described):
     """One aspect of the state of the object."""
 
     # As one field in managedFields, a condition is cheaper for the API server, which parses them several times in each write.
-    model_config = ConfigDict(use_attribute_docstrings=True, json_schema_extra={"x-kubernetes-map-type": "atomic"})
+    model_config = ConfigDict(json_schema_extra={"x-kubernetes-map-type": "atomic"})
 
     type: Annotated[str, Field(max_length=316)]
     """The condition type, such as Ready, Reconciling or Stalled."""

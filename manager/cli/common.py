@@ -6,6 +6,7 @@ rich and YAML only inside functions.
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Callable, Coroutine, Iterable, Iterator
 from contextlib import asynccontextmanager, contextmanager, suppress
@@ -24,6 +25,9 @@ from manager.common.frontends import plain as plain
 if TYPE_CHECKING:
     from asyncio import TimerHandle
     from collections.abc import AsyncIterator
+
+    from rich.status import Status
+    from rich.text import Text
 
     from apis.intent import Identity
     from manager.kube.client import ApiCluster, Heard
@@ -228,6 +232,10 @@ def say(text: str) -> None:
 
 def put(lines: Iterable[tuple[str, str]]) -> None:
     """Print styled lines on stdout, with control characters replaced."""
+    if not sys.stdout.isatty() and "FORCE_COLOR" not in os.environ:  # rich takes long to import, and to print many lines
+        for text, _ in lines:
+            click.echo(plain(text))
+        return
     from rich.console import Console
     from rich.text import Text
 
@@ -258,31 +266,37 @@ class Progress:
     """Shows the current step on stderr if a command is slow. It prints nothing unless stderr is a terminal."""
 
     def __init__(self) -> None:
-        from rich.console import Console
-
-        self._console = Console(stderr=True, highlight=False)
-        self._status = self._console.status("")
         self._text = ""
         self._timer: TimerHandle | None = None
+        self._status: Status | None = None
 
     def __call__(self, text: str) -> None:
         """Set the text of the current step."""
+        self._text = text
+
+    def __rich__(self) -> Text:
         from rich.text import Text
 
-        self._text = plain(text)
-        self._status.update(Text(self._text))
+        return Text(plain(self._text))
+
+    def _show(self) -> None:
+        from rich.console import Console
+
+        self._status = Console(stderr=True, highlight=False).status(self)
+        self._status.start()
 
     def __enter__(self) -> Progress:
         import asyncio
 
-        if self._console.is_terminal:
-            self._timer = asyncio.get_running_loop().call_later(PROGRESS_DELAY, self._status.start)
+        if sys.stderr.isatty():
+            self._timer = asyncio.get_running_loop().call_later(PROGRESS_DELAY, self._show)
         return self
 
     def __exit__(self, *_: object) -> None:
         if self._timer is not None:
             self._timer.cancel()
-        self._status.stop()
+        if self._status is not None:
+            self._status.stop()
 
 
 @asynccontextmanager

@@ -71,13 +71,12 @@ def plan(output: str, names: tuple[str, ...], **given: Any) -> int:
       1  an error in the files, a parent or an object; a conflict; data at risk; an incomplete plan; wrong usage
       2  there are changes
     """
-    from manager.cli.plan_output import markdown, structured, text
-    from manager.inspect.plan_report import exit_code
-
     omissions: list[Omission] = []
     try:
         reports = plan_with_progress(PlanSources(**given), names, omissions.append)
     except Problem as problem:
+        from manager.cli.plan_output import markdown, structured
+
         for omission in omissions:  # they may be the cause
             say(f"copyhold: note: {omission.message}")
         if output == "markdown":
@@ -85,7 +84,13 @@ def plan(output: str, names: tuple[str, ...], **given: Any) -> int:
         elif output != "text":
             _print(structured.failure(problem), output)
         raise
-    omissions = list(dict.fromkeys(omissions))
+    return _report(reports, list(dict.fromkeys(omissions)), output)
+
+
+def _report(reports: Sequence[PlanReport], omissions: Sequence[Omission], output: str) -> int:
+    from manager.cli.plan_output import markdown, structured, text
+    from manager.inspect.plan_report import exit_code
+
     if output == "text":
         put((line.text, line.style) for line in text.lines(reports, omissions))
     elif output == "markdown":
@@ -123,9 +128,9 @@ async def run_plan(
     view: PlanSources, names: Sequence[str], progress: Callable[[str], None], omit: Callable[[Omission], None] | None = None
 ) -> Sequence[PlanReport]:
     """The plan of each parent in the files, in the cluster, or in both. Raises problems."""
-    from manager.inspect.order_risks import with_order_risks
-    from manager.inspect.plan import plan as make
-
     async with looking(view, progress, needs_parent=True) as planner:
+        from manager.inspect.order_risks import with_order_risks
+        from manager.inspect.plan import plan as make
+
         planner = replace(planner, omit=omit)
         return await with_order_risks(planner, await make(planner, names))

@@ -7,6 +7,7 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from functools import wraps
+from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -43,6 +44,7 @@ if TYPE_CHECKING:
     from apis.intent import Family, Identity
     from manager.dryrun.manifests import Found
     from manager.inspect.plan import Planner
+    from manager.kube.client import ApiCluster
     from manager.kube.interfaces import ClusterReader
     from manager.render.pool import Renderer
     from policy.account import Accounts
@@ -155,6 +157,30 @@ class PlanSources:
 @asynccontextmanager
 async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_parent: bool = False) -> AsyncIterator[Planner]:
     """A planner for the files, the cluster, or both. Raises problems."""
+    import asyncio
+
+    from manager.render.pool import Renderer
+
+    found = read_objects(view, needs_parent=needs_parent)
+    async with AsyncExitStack() as stack:
+        cluster = None
+        if not view.offline:
+            progress("connecting")
+            cluster = await stack.enter_async_context(connect(view.kubeconfig, view.context))
+            view = await view.with_settings_of(cluster)
+        renderer = Renderer(limits=WorkerLimits(template_steps=view.max_template_steps))
+        stack.push_async_callback(renderer.close)
+        if needs_parent:
+            # The start of the worker and the import of the planner take about equally long.
+            await asyncio.gather(renderer.warm(), asyncio.to_thread(import_module, "manager.inspect.plan"))
+            _note_ignored_tenants(found, view.tenant_source)
+            await _check_permit_templates(found, renderer)
+        yield replace(await _planner(view, found, cluster, renderer, stack), progress=progress)
+
+
+async def _planner(
+    view: PlanSources, found: list[Found], cluster: ApiCluster | None, renderer: Renderer, stack: AsyncExitStack
+) -> Planner:
     from manager.dryrun.deletions import Deletions, without_objects
     from manager.dryrun.folder import Folder, openapi
     from manager.dryrun.overlay import Overlay
@@ -166,61 +192,47 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
     from manager.kube.capabilities import CapabilityReader
     from manager.render.coercion import Schemas
     from manager.render.helm.charts import Charts
-    from manager.render.pool import Renderer
     from manager.stakater.generated.store import RenderingStore
 
-    found = read_objects(view, needs_parent=needs_parent)
     folder = Folder(found)
     now = datetime.now(UTC)
-    async with AsyncExitStack() as stack:
-        cluster = None
-        if not view.offline:
-            progress("connecting")
-            cluster = await stack.enter_async_context(connect(view.kubeconfig, view.context))
-            view = await view.with_settings_of(cluster)
-        renderer = Renderer(limits=WorkerLimits(template_steps=view.max_template_steps))
-        stack.push_async_callback(renderer.close)
-        if needs_parent:
-            _note_ignored_tenants(found, view.tenant_source)
-            await _check_permit_templates(found, renderer)
-        reader: ClusterReader
-        preview: Previewer
-        capabilities = renderings = None
-        if cluster is None:
-            reader, schemas = folder, Schemas(openapi(folder))
-            preview = no_preview if view.render_only else OfflinePreview(folder)
-            preview = Validating(folder, preview) if view.validate else preview
-        else:
-            reader, schemas = Overlay(cluster, folder), Schemas(cluster.get_raw, fallback=Schemas(openapi(folder)))
-            preview = no_preview if view.render_only else DryRun(cluster, confirms_data=view.confirm_data_deletion)
-            capabilities = CapabilityReader(cluster)
-            renderings = RenderingStore(cluster, view.accounts.manager_namespace)
-            if found:
-                check_enabled(found, {(each.group, each.kind) for each in await cluster.served()})
-        reader = await without_objects(reader, view.deleted, view.files_namespace, now)
-        keys = {*folder.written, *(reader.keys if isinstance(reader, Deletions) else ())}
-        charts = Charts(view.helm, allowed=view.chart_addresses, allow_digest_mismatch=view.allow_chart_digest_mismatch)
-        stack.push_async_callback(charts.close)
-        names = parent_names(found) if view.render_only else ()
-        yield Planner(
-            reader,
-            renderer,
-            schemas,
-            view.accounts,
-            preview,
-            now,
-            progress,
-            charts,
-            names,
-            view.tenant_source,
-            capabilities,
-            renderings,
-            view.confirm_data_deletion,
-            max_tenant_targets=view.max_tenant_targets,
-            families=view.families,
-            platform=chosen_preset(view.platform),
-            given=None if cluster is None else GivenObjects(keys, Overlay(cluster, Folder())),
-        )
+    reader: ClusterReader
+    preview: Previewer
+    capabilities = renderings = None
+    if cluster is None:
+        reader, schemas = folder, Schemas(openapi(folder))
+        preview = no_preview if view.render_only else OfflinePreview(folder)
+        preview = Validating(folder, preview) if view.validate else preview
+    else:
+        reader, schemas = Overlay(cluster, folder), Schemas(cluster.get_raw, fallback=Schemas(openapi(folder)))
+        preview = no_preview if view.render_only else DryRun(cluster, confirms_data=view.confirm_data_deletion)
+        capabilities = CapabilityReader(cluster)
+        renderings = RenderingStore(cluster, view.accounts.manager_namespace)
+        if found:
+            check_enabled(found, {(each.group, each.kind) for each in await cluster.served()})
+    reader = await without_objects(reader, view.deleted, view.files_namespace, now)
+    keys = {*folder.written, *(reader.keys if isinstance(reader, Deletions) else ())}
+    charts = Charts(view.helm, allowed=view.chart_addresses, allow_digest_mismatch=view.allow_chart_digest_mismatch)
+    stack.push_async_callback(charts.close)
+    names = parent_names(found) if view.render_only else ()
+    return Planner(
+        reader,
+        renderer,
+        schemas,
+        view.accounts,
+        preview,
+        now,
+        charts=charts,
+        default_names=names,
+        tenants=view.tenant_source,
+        capabilities=capabilities,
+        renderings=renderings,
+        confirms_data=view.confirm_data_deletion,
+        max_tenant_targets=view.max_tenant_targets,
+        families=view.families,
+        platform=chosen_preset(view.platform),
+        given=None if cluster is None else GivenObjects(keys, Overlay(cluster, Folder())),
+    )
 
 
 def read_objects(view: PlanSources, *, needs_parent: bool) -> list[Found]:

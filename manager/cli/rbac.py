@@ -81,7 +81,7 @@ async def _build(sources: PlanSources, names: tuple[str, ...], scope: str) -> Rb
     from manager.dryrun.preview import no_preview
     from manager.inspect import rbac as builder
     from manager.inspect.inputs import check_served
-    from manager.inspect.plan import Planner
+    from manager.inspect.planner import Planner
     from manager.kube.capabilities import CapabilityReader
     from manager.kube.interfaces import ClusterReader
     from manager.render.coercion import Schemas

@@ -2,13 +2,12 @@
 
 from collections.abc import AsyncIterator, Callable, Collection
 
-import structlog
-
 from apis.intent import Family
 from apis.kind import EVERY, parents
 from apis.meta import ACCOUNT_PREFIX, Key
 from apis.problems import Blocked, Problem, Stale
 from apis.reasons import Reason
+from manager.common.logs import logger
 from manager.common.pacing import paced
 from manager.kube.interfaces import Actor, Cluster, Resource
 from manager.reconcile.planning.index import TargetIndex
@@ -17,8 +16,6 @@ from policy.account import account_of
 from policy.plan.ownership.restore import was_restored
 from policy.ssa.ownership import applied_by, may_exist, orphan_patch
 from policy.ssa.permit_marks import permit_marks
-
-log = structlog.get_logger("copyhold")
 
 MAX_DEAD_PARENTS = 100
 """The maximum number of deleted parents that one sweep removes from one object."""
@@ -69,7 +66,9 @@ async def _release(cluster: Cluster, key: Key, exists: Callable[[str], bool]) ->
     except Stale:
         return False  # it changed concurrently: the next sweep retries
     except Problem as problem:
-        log.warning("objects of deleted parents not unlocked", target=str(key), reason=str(problem.reason), message=str(problem))
+        logger().warning(
+            "objects of deleted parents not unlocked", target=str(key), reason=str(problem.reason), message=str(problem)
+        )
         return False
 
 

@@ -2,21 +2,23 @@
 
 import asyncio
 from collections.abc import Mapping
-from typing import cast
+from typing import TYPE_CHECKING, cast
 
 from apis.kind import Parent
 from apis.meta import Key
 from apis.record import Record
 from manager.controller.cache import Cache
 from manager.kube.interfaces import Cluster, ClusterReader
-from manager.reconcile.state import ParentState
 from manager.reconcile.storage.inventory import Inventory
+
+if TYPE_CHECKING:
+    from manager.reconcile.state import ParentState
 
 
 class Inventories:
     """The records of parents, each read once. `states` are those of the parents that this replica reconciles."""
 
-    def __init__(self, reader: ClusterReader, cache: Cache, states: Mapping[str, ParentState] | None = None) -> None:
+    def __init__(self, reader: ClusterReader, cache: Cache, states: Mapping[str, "ParentState"] | None = None) -> None:
         self._reader = reader
         self._cache = cache
         self._states = states or {}

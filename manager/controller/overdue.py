@@ -5,8 +5,8 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 
 from apis.problems import Problem
+from manager.common.logs import logger
 from manager.controller.queue import Queue
-from manager.reconcile.logs import logger
 from manager.reconcile.pruning import outlook
 from manager.transport.client import REVOKING
 

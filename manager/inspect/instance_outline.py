@@ -11,8 +11,8 @@ from manager.dryrun.layer import Layer
 from manager.dryrun.manifests import Found
 from manager.dryrun.overlay import Overlay
 from manager.inspect import rendered
-from manager.inspect.plan import Planner, plan
 from manager.inspect.plan_report import PlanReport
+from manager.inspect.planner import Planner
 from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
 from policy.rbac.placeholders import UNKNOWN
 
@@ -87,7 +87,11 @@ def instance_kind(group_kind: tuple[str, str]) -> Kind | None:
 
 async def _plans(planner: Planner, parents: Sequence[Parent]) -> Sequence[PlanReport]:
     names = ["/".join(filter(None, (each.kind.crd_name, each.namespace, each.name))) for each in parents]
-    return await plan(planner, names) if names else ()
+    if not names:
+        return ()
+    from manager.inspect.plan import plan  # the roles of other kinds need no planner, which takes long to import
+
+    return await plan(planner, names)
 
 
 def _outline(report: PlanReport, reads: set[tuple[Identity, Query]], *, anywhere: bool = False) -> InstanceOutline:

@@ -17,12 +17,11 @@ from manager.inspect.plan_report import Omission
 from manager.kube.capabilities import CapabilityReader
 from manager.kube.interfaces import ClusterReader
 from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.planning.plan_context import PlanContext
+from manager.reconcile.planning.plan_context import InstanceSource, PlanContext
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
 from manager.stakater.generated.store import RenderingStore
-from manager.stakater.rendering import TemplateSource
 from policy.account import Accounts, with_recorded
 from policy.plan.writing.target_limit import MAX_TENANT_TARGETS
 from policy.platforms import NO_PRESET, Preset
@@ -31,7 +30,7 @@ from policy.tenancy import TenantSource
 
 @dataclass(frozen=True, slots=True)
 class Planner:
-    """The inputs of planning. `progress` is called before each parent. Without `charts`, no Helm chart is rendered."""
+    """The inputs of planning. `progress` gets the current step. Without `charts`, no Helm chart is rendered."""
 
     reader: ClusterReader
     renderer: Renderer
@@ -77,9 +76,7 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
         created_by=inventory.created_by,
         optimistic=False,
         note=note,
-        instances=TemplateSource(
-            cache.template, charts=planner.charts, capabilities=planner.capabilities, renderings=planner.renderings
-        ),
+        instances=_instance_source(planner, cache),
         parent_of=cache.parents.get,
         reaching=cache.reaching,
         records_of=inventory.of,
@@ -87,3 +84,11 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
         limit=TargetLimit(cache, {}, planner.max_tenant_targets).apply,
         confirms_data=planner.confirms_data,
     )
+
+
+def _instance_source(planner: Planner, cache: Cache) -> InstanceSource | None:
+    if all(parent.kind.family is Family.NATIVE for parent in cache.parents.values()):
+        return None
+    from manager.stakater.rendering import TemplateSource  # it takes long to import
+
+    return TemplateSource(cache.template, charts=planner.charts, capabilities=planner.capabilities, renderings=planner.renderings)

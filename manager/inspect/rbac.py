@@ -18,8 +18,8 @@ from manager.dryrun.template_outline import outlined
 from manager.dryrun.user_reads import Unreadable
 from manager.inspect.gathering import gather, objects_of
 from manager.inspect.instance_outline import InstanceOutline, instance_kind, instance_outlines, rendered_instances
-from manager.inspect.plan import Planner
 from manager.inspect.plan_report import Omission
+from manager.inspect.planner import Planner
 from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import SERVICE_ACCOUNTS
 from policy.account import Accounts, account, resolve_account, with_recorded

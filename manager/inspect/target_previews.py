@@ -26,6 +26,14 @@ from policy.ssa.ownership import observe
 MAX_CONCURRENT_PREVIEWS = 16
 """The number of targets that are previewed concurrently."""
 
+BAR_WIDTH = 20
+
+
+def progress_bar(done: int, total: int) -> str:
+    """For example `[#####...............] 250 of 1,000`."""
+    total = max(total, done, 1)
+    return f"[{'#' * (BAR_WIDTH * done // total):.<{BAR_WIDTH}}] {done:,} of {total:,}"
+
 
 class TargetPreviews:
     """The previews for one proposal. `notes` collects their limits."""
@@ -43,6 +51,8 @@ class TargetPreviews:
         self._checking_namespace = asyncio.Lock()
         self.reads_secrets = any(_is_secret(source.resource.group, source.resource.kind) for source in proposal.sources)
         self.notes: list[str] = []
+        self._total = len(proposal.plan.decisions)
+        self._done: set[Key] = set()
 
     async def look(self, decision: Decision) -> PlannedTarget:
         """The changes of one decision, or its problem."""
@@ -57,6 +67,9 @@ class TargetPreviews:
             if isinstance(problem, Unreadable) and self._planner.omit:
                 self._planner.omit(Omission(problem.kind, "you may not read all its objects: ask an administrator for get", True))
             return PlannedTarget(decision, Preview(problem=problem))
+        finally:
+            self._done.add(decision.key)
+            self._planner.progress(f"{progress_bar(len(self._done), self._total)} targets of {self._prediction.parent}")
 
     async def _target(self, decision: Decision) -> PlannedTarget:
         if deleted := self._with_namespace(decision):

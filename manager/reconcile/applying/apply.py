@@ -16,6 +16,7 @@ from apis.problems import Conflict, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import STRICT
+from manager.common.logs import logger
 from manager.common.pacing import paced
 from manager.kube.interfaces import WRITE_TIMEOUT, Cluster
 from manager.reconcile.actions.outcome import Between, ExecuteOptions, Outcome, Stopped, never
@@ -23,7 +24,6 @@ from manager.reconcile.applying.executor import execute
 from manager.reconcile.applying.health import HealthChecks
 from manager.reconcile.applying.recreation import guard_batch
 from manager.reconcile.context import ReconcileContext, Result, Wait
-from manager.reconcile.logs import logger
 from manager.reconcile.planning.live import read_parent, resource_of
 from manager.reconcile.planning.plan_context import PlanRequest
 from manager.reconcile.planning.planner import Proposal, plan_units

@@ -7,10 +7,10 @@ from dataclasses import replace
 from apis.intent import Identity
 from apis.meta import Manifest
 from apis.problems import Forbidden, Problem
+from manager.common.logs import logger
 from manager.kube.interfaces import Cluster, ClusterReader
 from manager.kube.permissions import review_for
 from manager.kube.resources import NAMESPACES, SERVICE_ACCOUNTS
-from manager.reconcile.logs import logger
 from policy.plan.decision import Decision, Owner
 from policy.plan.messages.bindings import for_target, missing_role
 from policy.plan.messages.denials import Denial, denial_in

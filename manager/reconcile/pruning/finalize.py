@@ -11,11 +11,11 @@ from apis.kind import Parent
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
+from manager.common.logs import logger
 from manager.kube.resources import SERVICE_ACCOUNTS
 from manager.reconcile.applying.apply import finish, unsaved
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.hooks import Hooks, Prune
-from manager.reconcile.logs import logger
 from manager.reconcile.planning.plan_context import PlanRequest
 from manager.reconcile.planning.planner import propose_nothing
 from manager.reconcile.pruning.prune import poll_removals, record_choices

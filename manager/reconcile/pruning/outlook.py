@@ -10,12 +10,12 @@ from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Change, Record
+from manager.common.logs import logger
 from manager.common.plan_memory import PlanMemory
 from manager.reconcile.actions.outcome import Stopped, never
 from manager.reconcile.applying.apply import Save, unsaved
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.interruption import Interruption
-from manager.reconcile.logs import logger
 from manager.reconcile.planning.plan_context import PlanRequest, UnitProblem
 from manager.reconcile.planning.planner import owner_of, plan_units, propose_nothing, with_item_changes
 from manager.reconcile.pruning.prune import Pruning, record_choices, remaining_bindings

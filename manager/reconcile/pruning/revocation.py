@@ -10,10 +10,10 @@ from apis.meta import Key, Manifest
 from apis.problems import Forbidden, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
+from manager.common.logs import logger
 from manager.common.pacing import gathered
 from manager.reconcile.applying.ssa import actor_for, proof_for, resource_for
 from manager.reconcile.context import ReconcileContext, Result
-from manager.reconcile.logs import logger
 from manager.reconcile.planning.peers import Peers
 from manager.reconcile.planning.plan_context import PlanContext
 from manager.reconcile.planning.planner import Proposal

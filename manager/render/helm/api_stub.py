@@ -1,7 +1,7 @@
 """A read-only API server on loopback for one run of helm. It serves `.Capabilities` and `lookup`, and forwards no request."""
 
 import secrets
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from http import HTTPStatus
 from typing import Final
@@ -11,13 +11,11 @@ import orjson
 
 from apis.meta import Manifest
 from apis.problems import Problem
+from manager.render.helm.lookup import Lookup
 from manager.transport.listener import Connection, Listener
 from manager.transport.server import Answer, Received
 from policy.kube.capabilities import Capabilities, ServedKind
 from policy.withheld import secret_values
-
-Lookup = Callable[[ServedKind, str, str], Awaitable[list[Manifest]]]
-"""Finds the objects of a kind by namespace and name. An empty namespace or name matches all."""
 
 _JSON: Final = "application/json"
 _AGGREGATED: Final = f"{_JSON};g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"

@@ -16,17 +16,15 @@ from time import monotonic
 from typing import Any, Final
 
 import orjson
-import structlog
 
 from apis.problems import Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from manager.common import processes
+from manager.common.logs import logger
 from manager.render import wire
 from manager.render.helm.chart import ChartRef
 from manager.render.helm.pull.job import MIB, Pulled, PullJob, PullLimits
 from manager.render.helm.tempdir import TempDir
-
-log = structlog.get_logger("copyhold")
 
 ANSWER: Final = 64 * 1024  # the maximum size of the pull process's answer, in bytes
 PULLS: Final = 4  # the maximum number of concurrent pulls
@@ -133,7 +131,7 @@ class Archives:
                 archive = await self._pull(chart)
             except Problem as problem:
                 took = monotonic() - started
-                log.warning("chart not pulled", chart=str(chart), problem=problem, seconds=round(took, 3))
+                logger().warning("chart not pulled", chart=str(chart), problem=problem, seconds=round(took, 3))
                 now = monotonic()
                 if isinstance(problem, RepositoryUnreachable) and key in self._cache:
                     self._cache[key] = replace(self._cache[key], good_until=now + self._latest, outage=problem.message)
@@ -143,7 +141,7 @@ class Archives:
                 self._failures[key] = (now + took, problem)
                 raise
         seconds = round(monotonic() - started, 3)
-        log.info("chart pulled", chart=str(chart), digest=archive.digest, bytes=archive.size, seconds=seconds)
+        logger().info("chart pulled", chart=str(chart), digest=archive.digest, bytes=archive.size, seconds=seconds)
         self._keep(key, archive)
         return archive
 
@@ -170,7 +168,7 @@ class Archives:
             good = float("inf") if chart.exact or chart.pinned else monotonic() + self._latest
             pulled = Pulled(**said["pulled"])
             if pulled.digest_mismatch:
-                log.warning("chart does not match the digest in its index", chart=str(chart), digest=pulled.digest)
+                logger().warning("chart does not match the digest in its index", chart=str(chart), digest=pulled.digest)
             return Archive(into, pulled.digest, pulled.size, pulled.remote_schema, good)
         why = f"failed to pull {chart}: {said.get('unreachable') or said.get('unfit')}"
         if "unreachable" in said and any(name.lower() in ("http_proxy", "https_proxy") and environ[name] for name in environ):

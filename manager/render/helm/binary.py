@@ -17,8 +17,8 @@ from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from manager.common import processes
 from manager.common.confine import confine_child
-from manager.render.helm.api_stub import ApiStub, Lookup
 from manager.render.helm.chart import Release
+from manager.render.helm.lookup import Lookup
 from policy.withheld import withhold
 
 MIB: Final = 1 << 20
@@ -128,6 +128,8 @@ async def template(
     Helm runs in a folder next to the archive. `skip_schema` disables the validation of the values, during which helm might fetch
     the schema's external references.
     """
+    from manager.render.helm.api_stub import ApiStub  # its HTTP server takes long to import
+
     stub = ApiStub(release.capabilities, lookup) if release.capabilities else None
     async with AsyncExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="copyhold-helm-", dir=archive.parent))

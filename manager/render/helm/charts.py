@@ -11,9 +11,9 @@ import orjson
 from apis.problems import Unavailable
 from manager.common.progress import rendering
 from manager.render.helm import binary
-from manager.render.helm.api_stub import Lookup
 from manager.render.helm.archives import PULLS, Archive, Archives, RepositoryUnreachable
 from manager.render.helm.chart import ChartRef, Release
+from manager.render.helm.lookup import Lookup
 from manager.render.helm.pull import job as pulling
 from policy.chart_addresses import Network
 

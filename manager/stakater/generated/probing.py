@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from apis.meta import Ref
 from apis.problems import Invalid
 from manager.kube.resources import CRDS
-from manager.render.helm.api_stub import Lookup
+from manager.render.helm.lookup import Lookup
 from manager.stakater.generated.objects import OwnLookup, OwnObjects
 from manager.stakater.generated.sources import ChartSource, GoSource, Output
 from manager.stakater.generated.threads import Lane

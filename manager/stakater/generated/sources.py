@@ -7,9 +7,9 @@ from typing import Any
 
 from apis.meta import Ref
 from manager.render.documents import Document, GoJob
-from manager.render.helm.api_stub import Lookup
 from manager.render.helm.chart import Release
 from manager.render.helm.charts import Charts, RepositoryUnreachable
+from manager.render.helm.lookup import Lookup
 from manager.render.output import RenderedText
 from policy.kube.capabilities import Capabilities
 from policy.ssa.payload import digest_of

@@ -9,8 +9,8 @@ from apis.stakater.template import SetValue
 from manager.common.pacing import gathered
 from manager.reconcile.planning.plan_context import PlanContext
 from manager.render.documents import ChartJob, ChartTexts, Document
-from manager.render.helm.api_stub import Lookup
 from manager.render.helm.chart import ChartRef, Release
+from manager.render.helm.lookup import Lookup
 from manager.stakater.chart_output import parse_chart
 from manager.stakater.errors import with_reason
 from manager.stakater.generated.keeper import Keeper

@@ -10,9 +10,9 @@ from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.v2template import Helm, TemplateSpec
 from manager.render.documents import Document, GoJob
-from manager.render.helm.api_stub import Lookup
 from manager.render.helm.chart import ChartRef
 from manager.render.helm.charts import Charts
+from manager.render.helm.lookup import Lookup
 from manager.render.output import RenderedText
 from manager.render.pool import Renderer
 from manager.stakater.chart_output import parse_chart
