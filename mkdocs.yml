@@ -58,6 +58,7 @@ nav:
       - guides/rollouts.md
       - guides/use-permits.md
       - guides/exceptions.md
+      - guides/audit.md
       - guides/permit-activity.md
       - guides/replace-signing-key.md
       - guides/console.md

@@ -259,7 +259,9 @@ class Active(_Wide):
     since: Annotated[Time, Field(alias="from")]
     """The time at which access starts."""
     until: Time | None = None
-    """The time at which access ends. If absent, access lasts until a user ends the permit."""
+    """The planned end of the access. If absent, access lasts until a user ends the permit."""
+    ended: Time | None = None
+    """The real end of the access, as in the audit trail. It is set after the revocation."""
     first_from: Time | None = None
     """For a follow-up, the time at which the first of the extended permits started."""
     added_grants: tuple[Grant, ...] = ()

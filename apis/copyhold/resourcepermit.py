@@ -144,7 +144,7 @@ KIND = Kind(
         Column("Template", ".spec.template.name"),
         Column("Requester", ".spec.requester.name"),
         Column("Phase", ".status.phase"),
-        Column("Until", ".status.active.until"),
+        Column("Until", ".status.active['ended','until']"),  # the first field that is set
         condition_column("Ready", "status"),
         condition_column("Status", "reason"),
         AGE,

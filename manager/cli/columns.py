@@ -6,6 +6,8 @@ from rich.cells import cell_len
 
 from manager.cli.common import plain
 
+GAP = "   "
+
 
 def aligned(rows: Iterable[Iterable[str]]) -> Iterator[str]:
     """One line for each row. No cell can control the terminal."""
@@ -13,4 +15,4 @@ def aligned(rows: Iterable[Iterable[str]]) -> Iterator[str]:
     widths = [max(map(cell_len, column)) for column in zip(*cells, strict=True)]
     for row in cells:
         padded = (cell + " " * (width - cell_len(cell)) for cell, width in zip(row, widths, strict=True))
-        yield "   ".join(padded).rstrip()
+        yield GAP.join(padded).rstrip()

@@ -32,10 +32,12 @@ from manager.web.request_form import create
 from manager.web.viewer import Viewer
 from policy.kube.conditions import ready_of
 from policy.permits.access import access_of
+from policy.permits.exceptions import NEEDS_CONTROLLER
 from policy.permits.extension import ended_early
 from policy.permits.overlap import overlap_warnings
 from policy.permits.roles import subject
 from policy.permits.schedule import ENDED, UNDECIDED
+from policy.permits.sessions import session_warning
 from policy.permits.terms import TOO_LONG
 
 DRY_RUN_SECONDS = 300.0
@@ -119,6 +121,8 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         never_starts=not neighbours.gap and never_starts(permit, neighbours.items, viewer.now()),
         access=await derived(permit, access_of),
         requester=requester,
+        sessions=session_warning(status),
+        needs_controller=NEEDS_CONTROLLER,
         preview=await preview(viewer, permit),
         without_secret_values=without_secret_values,
         trail=await _trail(viewer, permit),
@@ -204,6 +208,8 @@ async def _transition(page: Page, permit: Manifest) -> web.Response:
     if phase == Phase.EXPIRED:
         page.viewer.notices += [("warn", text) for text in await warnings_about(page.viewer.session(page.namespace), stored)]
     deleted = phase == Phase.EXPIRED and not (status_of(stored).get("request") or {}).get("keepFor")
+    if deleted and (sessions := session_warning(status_of(stored))):  # otherwise the permit's page shows it
+        page.viewer.notices.append(("warn", sessions))
     return page.redirect(
         f"You {'withdrew' if was_withdrawn(stored) else done} {place_of(permit)}.",
         "permits",

@@ -17,7 +17,7 @@ from apis.problems import Gone, Invalid, Problem
 from apis.reasons import Reason
 from manager.transport.listener import all_addresses
 from manager.transport.proxy import authority
-from manager.web import actions, namespaces, overview, permit_list, request_form, resources, review
+from manager.web import actions, namespaces, overview, permit_list, report, request_form, resources, review
 from manager.web.guard import HOST, Guard, add_headers
 from manager.web.page import Page, Site, http_status
 from manager.web.sign_in import SignIn
@@ -47,6 +47,7 @@ ROUTES: tuple[tuple[str, str, View], ...] = (
     ("GET", "/permits", permit_list.show),
     ("GET", "/permits/{namespace}/{name}", review.show),
     ("POST", "/permits/{namespace}/{name}", review.act),
+    ("GET", "/report", report.show),
     ("GET", "/request", request_form.choose),
     ("GET", "/request/{namespace}/{kind}/{name}", request_form.show),
     ("POST", "/request/{namespace}/{kind}/{name}", request_form.submit),

@@ -15,7 +15,7 @@ GRACE = timedelta(minutes=1)
 class Urgency(IntEnum):
     """The most urgent comes first."""
 
-    ACCESS = 0  # access remains after its end
+    ACCESS = 0  # access exceeds its approval or its end
     FAILED = 1
     WAITING = 2  # for a user's decision
     NOTE = 3  # it is intended, or ends by itself

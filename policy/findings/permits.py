@@ -1,7 +1,7 @@
-"""The findings of a permit: access after its end, a failure, or a request that waits for a review."""
+"""The findings of a permit: access beyond its approval or its end, a failure, or a request that waits for a review."""
 
 from collections.abc import Iterator
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import partial
 
 from apis.copyhold.permitstatus import Phase
@@ -11,10 +11,42 @@ from policy.findings.finding import GRACE, Action, Finding, Places, Urgency, cha
 from policy.kube.conditions import ready_of
 from policy.kube.timestamps import parse_time
 from policy.permits.exceptions import overrides_of
+from policy.permits.excess import REMAINS, WIDENED, excess_of
 from policy.permits.schedule import ENDED, GIVING, UNDECIDED, active_of, ending
+
+REMAINS_URGENT = timedelta(days=1)
+"""After this time, remaining objects are only a note. The search is not repeated, so their deletion cannot end the finding."""
 
 
 def permit_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
+    """The findings of the permit's phase, and those of its access."""
+    yield from _phase_findings(permit, now)
+    yield from _excess_findings(permit, now)
+
+
+def _excess_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
+    active = active_of(permit.status)
+    for excess in excess_of(permit.status):
+        since = parse_time(excess.since or active["from"])
+        is_widened = excess.reason == WIDENED.reason
+        can_end = is_widened and permit.status.get("phase") == Phase.ACTIVE
+        is_recent = excess.reason == REMAINS.reason and now - since < REMAINS_URGENT
+        rows = active.get("addedGrants") if is_widened else (active.get("remains") or {}).get("objects")
+        namespaces = {row.get("namespace", "") for row in rows or ()} or {permit.namespace}
+        yield Finding(
+            subject=permit,
+            urgency=Urgency.ACCESS if can_end or is_recent else Urgency.NOTE,
+            reason=excess.reason,
+            summary=excess.summary,
+            remedy="End the permit, and check the role." if can_end else excess.remedy,
+            command=_command("expire" if can_end else "show", permit),
+            detail=excess.detail,
+            since=since,
+            places=Places(tuple(sorted(namespaces - {""})), complete="" not in namespaces),
+        )
+
+
+def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
     """An Active permit is a finding only if it overrides a parent."""
     ready = ready_of(permit.status)
     phase = permit.status.get("phase")

@@ -12,6 +12,7 @@ from policy.permits.chat_text import Bold, Line, Link, Quote, listed
 from policy.permits.notification import REMINDERS, Event, Notification
 from policy.permits.reasons import TransitionReason
 from policy.permits.roles import RoleKey
+from policy.permits.sessions import OPEN_SESSIONS
 from policy.permits.summary import length_of, shorten
 
 CHAT_EVENTS = frozenset(Event) - {Event.CREATED, Event.ACTIVE, Event.RETRYING}
@@ -187,6 +188,8 @@ def _next_step(message: Notification) -> Iterator[Line]:
         yield "To end it: ", _command(data, "expire")
     if data.get("followUp"):
         yield "The follow-up ", Quote(data["followUp"], 260), " continues the access."
+    elif data.get("openSessions"):
+        yield (OPEN_SESSIONS,)
 
 
 def _command(data: Manifest, verb: str, *flags: str) -> Quote:

@@ -10,9 +10,11 @@ from policy.kube.timestamps import format_time, later, parse_time
 from policy.permits import reasons, restore
 from policy.permits.actors import SYSTEM, requester_of
 from policy.permits.conditions import PRUNED, READY_BY_PHASE, enter_phase, with_ready
+from policy.permits.period import period_of
 from policy.permits.reasons import TransitionReason
 from policy.permits.review import with_quorum
-from policy.permits.schedule import active_of, kept_until, phase_of, rules_of, time_limit
+from policy.permits.schedule import active_of, kept_until, phase_of, rules_of, time_limit, with_active
+from policy.permits.sessions import session_warning
 from policy.permits.snapshot import Snapshot
 from policy.permits.transition import Transition
 
@@ -134,7 +136,9 @@ def retain(status: Manifest, now: datetime) -> Manifest:
         remains = active_of(status).get("remains") or {}
         if remains.get("count") or remains.get("unchecked"):
             message += ", but access may remain: see status.active.remains"
-        return with_ready(status, now, value, reason, message)
+        if session_warning(status):
+            message += "; open sessions continue until you delete their Pods"
+        return with_ready(_with_end(status), now, value, reason, message)
     kept = kept_until(status)
     return status if kept is None else status | {"keepUntil": format_time(kept)}
 
@@ -145,6 +149,12 @@ _MESSAGES: dict[str, str] = {
     TransitionReason.RESTORED: restore.MESSAGE,
     TransitionReason.EXTENDED_PERMIT_ENDED: "the permit in spec.extends was ended early: request a new permit instead",
 }
+
+
+def _with_end(status: Manifest) -> Manifest:
+    """kubectl needs the real end in a field. `active.until` is signed, so it cannot change."""
+    end = period_of(status).end
+    return with_active(status, {"ended": end}) if end and active_of(status) else status
 
 
 def _ever_begun(status: Manifest) -> bool:

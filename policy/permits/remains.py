@@ -15,6 +15,7 @@ from policy.permits.grants import overlaps
 from policy.permits.reasons import TransitionReason
 from policy.permits.risks import Risk, risks_of
 from policy.permits.schedule import active_of, with_active
+from policy.ssa.origin import LOCAL_TITLE, Origin, origins
 from policy.ssa.permit_marks import permit_marks
 
 MAX_LISTED = 50
@@ -75,12 +76,20 @@ def remaining(status: Manifest, query: Query, metadata: Manifest) -> Manifest | 
         return None
     since = start - _CLOCK_TOLERANCE
     entry = {"kind": key.kind, "name": key.name} | ({"namespace": key.namespace} if key.namespace else {})
-    if parse_time(metadata["creationTimestamp"]) >= since:
+    parents = [origin for origin in origins(metadata) if origin.is_about(key) and _is_accounted_for(origin)]
+    if parse_time(metadata["creationTimestamp"]) >= since and not any(origin.created for origin in parents):
         return entry | {"change": "Created"}
     if query.kind == _TOKENS.kind:  # Kubernetes labels a token Secret when it is used
         return None
     writes = (each for each in metadata.get("managedFields") or () if each.get("time") and not each.get("subresource"))
-    return entry | {"change": "Changed"} if any(parse_time(each["time"]) >= since for each in writes) else None
+    own_managers = tuple(f"/{origin.parent}" for origin in parents)
+    by_others = (each for each in writes if not each.get("manager", "").endswith(own_managers))
+    return entry | {"change": "Changed"} if any(parse_time(each["time"]) >= since for each in by_others) else None
+
+
+def _is_accounted_for(origin: Origin) -> bool:
+    """Whether the parent is cluster-scoped, or is searched itself. A holder's TemplateInstance shows only through its targets."""
+    return "//" in origin.title or origin.title.startswith(LOCAL_TITLE)
 
 
 def search_result(objects: list[Manifest], unchecked: list[str]) -> Manifest:

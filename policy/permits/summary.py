@@ -8,6 +8,7 @@ from apis.meta import Manifest
 from policy.kube.canonical import canonical
 from policy.permits.reasons import OUTCOMES, TransitionReason, approved_by
 from policy.permits.schedule import active_of, time_limit
+from policy.permits.sessions import session_warning
 from policy.permits.trail import end_entry
 
 MAX_PARAMS = 16 << 10
@@ -85,7 +86,12 @@ def _findings(status: Manifest, transition: Manifest) -> Manifest:
         return {}
     later = (status.get("transitions") or ())[transition["index"] :]
     outcome = next((_signed(each) for each in later if each["reason"] in OUTCOMES), None)
-    return {"ending": _signed(end_entry(status) or transition), "outcome": outcome, "remains": active_of(status).get("remains")}
+    return {
+        "ending": _signed(end_entry(status) or transition),
+        "outcome": outcome,
+        "remains": active_of(status).get("remains"),
+        "openSessions": bool(session_warning(status)),
+    }
 
 
 def _role(role: Manifest) -> Manifest:

@@ -14,10 +14,15 @@ from manager.common.yaml_writer import compact_yaml
 from manager.permit_client.terms import approvers, automatic_and_start
 from manager.permits.status import count_approvals, digest_of, obstacle, phase_of, place_of, status_of, time_left, who
 from policy.kube.conditions import ready_of
+from policy.permits.access import access_of, namespaces_of
 from policy.permits.exceptions import NEEDS_CONTROLLER
+from policy.permits.excess import excess_of
 from policy.permits.grants import amounts_to_all
+from policy.permits.period import period_of
 from policy.permits.remains import titles
+from policy.permits.risks import risks_of
 from policy.permits.schedule import active_of, time_limit
+from policy.permits.sessions import session_warning
 
 
 class StyledLine(NamedTuple):
@@ -50,6 +55,8 @@ _PREVIEW: Mapping[str, str] = {
 def whole(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
     """The full description of a permit for a reviewer, without the audit trail."""
     yield StyledLine(f"ResourcePermit {place_of(permit)}", "bold")
+    yield from _access(permit)
+    yield from _warnings(status_of(permit))
     yield from facts(permit, now)
     yield from _failure(status_of(permit))
     yield from _remains(status_of(permit))
@@ -58,6 +65,24 @@ def whole(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
     yield from _preview(status_of(permit))
     yield from _grants(status_of(permit))
     yield from _approvals(permit)
+
+
+def _access(permit: Manifest) -> Iterator[StyledLine]:
+    status = status_of(permit)
+    if not status.get("request"):
+        return
+    grants = [*(status.get("grants") or ()), *(active_of(status).get("addedGrants") or ())]
+    roles = ", ".join(str(role) for role, _ in access_of(permit).roles)
+    yield fact("role", roles or ("unknown: see the grants" if grants else "none"), "bold")
+    yield from (fact("risk", f"{risk.label}: {risk.explanation}", "red") for risk in risks_of(grants))
+    if grants:
+        yield fact("where", ", ".join(namespaces_of(grants)) or "the whole cluster")
+
+
+def _warnings(status: Manifest) -> Iterator[StyledLine]:
+    yield from (fact("finding", f"{each.summary} {each.remedy}", "bold red") for each in excess_of(status))
+    if warning := session_warning(status):
+        yield fact("sessions", warning, "yellow")
 
 
 def facts(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
@@ -92,15 +117,21 @@ def _spec_facts(permit: Manifest) -> Iterator[tuple[str, str]]:
 
 def _status_facts(permit: Manifest, now: datetime) -> Iterator[tuple[str, str]]:
     status = status_of(permit)
-    request, active = status.get("request") or {}, status.get("active") or {}
+    request = status.get("request") or {}
     account = request.get("impersonation") or status.get("serviceAccount") or {}
     yield "runner", f"ServiceAccount {account.get('namespace', '')}/{account.get('name', '')}" if account else ""
     yield "duration", f"{time_limit(request) or 'until a user ends it'}{_max_duration_note(request)}" if request else ""
     yield "start", f"not before {request['startTime']}" if request.get("startTime") else ""
-    yield "active", f"from {active.get('from')} until {active.get('until') or 'a user ends it'}" if active else ""
+    yield "active", _describe_period(status) if active_of(status) else ""
     yield "left", time_left(permit, now)
     yield "kept", _describe_retention(status)
     yield "digest", digest_of(permit)
+
+
+def _describe_period(status: Manifest) -> str:
+    active = active_of(status)
+    expected = "its targets are revoked" if status.get("phase") == Phase.EXPIRED else active.get("until") or "a user ends it"
+    return f"from {active.get('from')} until {period_of(status).end or expected}"
 
 
 def _max_duration_note(request: Manifest) -> str:

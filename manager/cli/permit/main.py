@@ -5,6 +5,7 @@ import click
 from manager.cli.common import Group
 from manager.cli.permit.activity import activity
 from manager.cli.permit.options import EXIT_CODES, Named
+from manager.cli.permit.report import report
 from manager.cli.permit.request import extend, request
 from manager.cli.permit.review import approve, deny, expire, retry
 from manager.cli.permit.show import list_, show
@@ -33,7 +34,7 @@ def permit() -> None:
     """The commands about permits."""
 
 
-for command in (templates, request, extend, list_, show, approve, deny, expire, retry, verify, export, activity):
+for command in (templates, request, extend, list_, show, approve, deny, expire, retry, verify, export, report, activity):
     permit.add_command(command)
 
 

@@ -11,7 +11,7 @@ from apis.meta import Manifest
 from apis.problems import Gone, Problem
 from manager.cli.common import confirm, plain, say
 from manager.cli.permit import grants
-from manager.cli.permit.options import DONE, FAILED, USAGE, program
+from manager.cli.permit.options import DONE, FAILED, USAGE, program, warn_once
 from manager.cli.permit.table import table
 from manager.permit_client import client
 from manager.permit_client.identity import preset_for
@@ -21,6 +21,7 @@ from manager.permit_client.watch import watch_until
 from manager.permits.status import obstacle, phase_of, place_of, status_of
 from policy.permits.offboarding import in_ending_order, may_reach_anybody, other_grants, permits_of
 from policy.permits.schedule import ENDED, holds
+from policy.permits.sessions import session_warning
 from policy.plan.messages.failures import counted, some
 
 ROUNDS = 5
@@ -94,8 +95,10 @@ async def _end(connection: Session, permit: Manifest, message: str | None) -> st
         if live["metadata"]["uid"] != permit["metadata"]["uid"] or phase_of(live) in ENDED:
             click.echo(f"{title}: has ended in the meantime")
         else:
-            await request_transition(connection, name, Phase.EXPIRED, review={"message": message})
+            ended = await request_transition(connection, name, Phase.EXPIRED, review={"message": message})
             click.echo(f"{title}: Expired")
+            if sessions := session_warning(status_of(ended)):
+                warn_once(sessions)
     except Problem as problem:
         click.echo(f"{title}: {'no longer exists' if isinstance(problem, Gone) else 'failed'}")
         return str(problem)

@@ -178,7 +178,8 @@ def _transition(access: Access, name: str, phase: str, message: str | None, *, w
     from manager.cli.permit.wait import wait_for_decision
     from manager.permit_client.overlap import warnings_about
     from manager.permit_client.transition import request_transition
-    from manager.permits.status import phase_of, place_of, was_withdrawn
+    from manager.permits.status import phase_of, place_of, status_of, was_withdrawn
+    from policy.permits.sessions import session_warning
 
     async def work() -> int:
         async with access.connect() as connection:
@@ -188,6 +189,8 @@ def _transition(access: Access, name: str, phase: str, message: str | None, *, w
             if phase == Phase.EXPIRED:
                 for warning in await warnings_about(connection, found):
                     warn_once(warning)
+            if sessions := session_warning(status_of(found)):
+                warn_once(sessions)
             return await wait_for_decision(connection, found) if wait else DONE
 
     return in_loop(work())

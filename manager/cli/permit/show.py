@@ -13,7 +13,6 @@ from manager.cli.permit.options import (
     Named,
     everywhere_option,
     keys_namespace_option,
-    output_option,
     permit_command,
     print_document,
 )
@@ -37,7 +36,14 @@ PHASES = ("Created", "Requested", "Pending", "Denied", "Approved", "Active", "Fa
     type=click.Choice(PHASES, case_sensitive=False),
     help="Only permits in this phase. Can be repeated.",
 )
-@output_option
+@click.option(
+    "-o",
+    "--output",
+    type=click.Choice(["text", "wide", "json", "yaml"]),
+    default="text",
+    show_default=True,
+    help="The output format. text shortens or omits columns to fit 100 characters, and wide does not.",
+)
 @permit_command
 def list_(
     access: Access, everywhere: bool, phases: tuple[str, ...], output: str, mine: bool = False, to_review: bool = False
@@ -72,13 +78,13 @@ def list_(
                 found = [one for one in found if is_requester(one, me)]
             if to_review:
                 found = [one for one in found if await client.may_approve(connection, one)]
-            if output != "text":
+            if output in ("json", "yaml"):
                 print_document({"apiVersion": "v1", "kind": "List", "items": found}, output)
             elif not found:
                 nothing = "no matching permits" if phases or mine or to_review else "no permits"
                 say(f"{nothing} in {scope}" if scope else nothing)
             else:
-                for line in table(found, connection.now(), namespaces=everywhere):
+                for line in table(found, connection.now(), namespaces=everywhere, wide=output == "wide"):
                     click.echo(line)
                 for one in filter(obstacle, found):
                     say(f"ResourcePermit {place_of(one)} is not ready: {obstacle(one)}")

@@ -3,31 +3,72 @@
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 
+from rich.cells import cell_len, set_cell_size
+
 from apis.meta import Manifest
-from manager.cli.columns import aligned
-from manager.permits.status import count_approvals, digest_of, phase_of, time_left, who
+from manager.cli.columns import GAP, aligned
+from manager.cli.common import plain
+from manager.permits.status import count_approvals, digest_of, phase_of, status_of, time_left, who
+from policy.permits.excess import excess_of
 
-COLUMNS = ("NAME", "PHASE", "LEFT", "APPROVALS", "REQUESTER", "TEMPLATE", "REASON")
-_MAX_REASON_LENGTH = 60
+COLUMNS = ("NAME", "PHASE", "FINDINGS", "LEFT", "APPROVALS", "REQUESTER", "TEMPLATE", "REASON")
+WIDTH = 100
+
+_REDUCTIONS = (
+    ("REASON", 16),
+    ("REQUESTER", 24),
+    ("TEMPLATE", 12),
+    ("REASON", 0),
+    ("APPROVALS", 0),
+    ("TEMPLATE", 0),
+    ("REQUESTER", 12),
+    ("LEFT", 0),
+    ("REQUESTER", 0),
+)
+"""The steps that make a table fit: a column and its least width, or 0 to omit it. Commands need the whole names."""
 
 
-def table(permits: Iterable[Manifest], now: datetime, *, namespaces: bool) -> Iterator[str]:
+def table(permits: Iterable[Manifest], now: datetime, *, namespaces: bool, wide: bool = False) -> Iterator[str]:
     """Format the permits as a table with a header. With `namespaces`, the first column is the namespace."""
     rows = [("NAMESPACE", *COLUMNS)] + [_row(permit, now) for permit in permits]
-    return aligned(row if namespaces else row[1:] for row in rows)
+    columns = {cells[0]: list(map(plain, cells)) for cells in zip(*rows, strict=True)}
+    if not namespaces:
+        del columns["NAMESPACE"]
+    if set(columns["FINDINGS"][1:]) <= {"-"}:
+        del columns["FINDINGS"]
+    widths = {name: max(map(cell_len, cells)) for name, cells in columns.items()}
+    shown = [[_cut(cell, width) for cell in columns[name]] for name, width in (widths if wide else _fitted(widths)).items()]
+    return aligned(zip(*shown, strict=True))
+
+
+def _fitted(widths: dict[str, int]) -> dict[str, int]:
+    fitted = dict(widths)
+    for name, least in _REDUCTIONS:
+        over = sum(fitted.values()) + len(GAP) * (len(fitted) - 1) - WIDTH
+        if over <= 0:
+            break
+        if least:
+            fitted[name] = min(fitted[name], max(least, fitted[name] - over))
+        else:
+            del fitted[name]
+    return fitted
+
+
+def _cut(cell: str, width: int) -> str:
+    return cell if cell_len(cell) <= width else set_cell_size(cell, width - 1) + "…"
 
 
 def _row(permit: Manifest, now: datetime) -> tuple[str, ...]:
     spec = permit.get("spec") or {}
     template = spec.get("template") or {}
-    reason = str(spec.get("reason") or "")
     return (
         permit["metadata"].get("namespace", ""),
         permit["metadata"]["name"],
         phase_of(permit) or "-",
+        ", ".join(each.label for each in excess_of(status_of(permit))) or "-",
         time_left(permit, now) or "-",
         str(count_approvals(permit)) if digest_of(permit) else "-",
         who(spec.get("requester")) if spec.get("requester") else "-",
         str(template.get("name") or ""),
-        reason if len(reason) <= _MAX_REASON_LENGTH else reason[: _MAX_REASON_LENGTH - 1] + "…",
+        str(spec.get("reason") or ""),
     )

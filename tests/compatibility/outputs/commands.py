@@ -102,7 +102,7 @@ def _of_permits(api: Api, kubeconfig: Path) -> set[str]:
     run_permit(kubeconfig, "deny", "second", "--message", "not again")
     reach("second", "Denied")
     eventually(lambda: api.get(permit("second")).body["status"]["keepUntil"])
-    return found | printed("list -o json", "export first", "export")
+    return found | printed("list -o json", "report -o json", "export first", "export")
 
 
 def _of_rollouts(api: Api, kubeconfig: Path) -> set[str]:

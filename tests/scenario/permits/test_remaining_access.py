@@ -82,6 +82,7 @@ def test_the_end_names_what_an_admin_has_left_although_the_permit_is_not_kept(
     assert headlines(manager, chat, permit, 3)[2:] == [
         f"*Revoked, but access may remain*, after an early end by `{permits.alice}`"
     ]
+    assert "Open sessions continue" in chat.accepted[-1].json["text"]
     eventually(lambda: len(archive.ids()) == 7)
     exported = archive.accepted[-1].json["data"]["export"]["items"][0]
     assert reasons(permits, exported) == ["ExpiredByUser", "AccessMayRemain"]

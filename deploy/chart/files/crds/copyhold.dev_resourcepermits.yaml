@@ -31,7 +31,7 @@ spec:
       jsonPath: .status.phase
     - name: Until
       type: string
-      jsonPath: .status.active.until
+      jsonPath: .status.active['ended','until']
     - name: Ready
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].status
@@ -1255,7 +1255,11 @@ spec:
                     type: string
                     format: date-time
                   until:
-                    description: The time at which access ends. If absent, access lasts until a user ends the permit.
+                    description: The planned end of the access. If absent, access lasts until a user ends the permit.
+                    type: string
+                    format: date-time
+                  ended:
+                    description: The real end of the access, as in the audit trail. It is set after the revocation.
                     type: string
                     format: date-time
                   firstFrom:

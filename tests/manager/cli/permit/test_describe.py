@@ -151,7 +151,7 @@ def test_stuck_permit_shows_what_it_waits_for() -> None:
 def test_column_width_accounts_for_wide_characters() -> None:
     rows = list(table([permit("a", reason="\u65e5\u672c"), permit("much-longer", reason="x" * 100)], NOW, namespaces=False))
     assert rows[1].index("alice") == rows[2].index("alice") == rows[0].index("REQUESTER")
-    assert rows[2].endswith("x" * 59 + "\u2026")
+    assert rows[2].endswith("x" * 33 + "\u2026")
 
 
 @pytest.mark.parametrize(

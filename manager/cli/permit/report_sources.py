@@ -1,0 +1,68 @@
+"""Reads the permits and the public keys for an access report, from the cluster or from exports."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cache
+
+from apis.meta import Manifest
+from apis.problems import Forbidden, Invalid, Problem
+from apis.reasons import Reason
+from manager.cli.permit.options import Access
+from manager.permit_client import client, export
+from manager.permit_client.report import OTHER_NAMESPACES
+from manager.permit_client.trail import cluster_keys, transitions_of
+from manager.permits.status import place_of
+
+
+@dataclass(frozen=True, slots=True)
+class Sources:
+    """The input of a report. `namespace` is the selected one, and `gaps` describe what could not be read."""
+
+    permits: list[Manifest]
+    namespace: str
+    gaps: tuple[str, ...] = ()
+    keys: Mapping[str, bytes] = field(default_factory=dict)
+
+
+async def read_sources(
+    access: Access, files: Sequence[str], keys: str | None, keys_namespace: str, *, everywhere: bool
+) -> Sources:
+    """The keys inside an export are used only if `keys` names it, because a forged export can contain forged keys."""
+    read = cache(export.read)  # standard input can be read only once
+    if files:
+        sources = Sources(_latest(each for path in files for each in _exported(path, read(path))), access.namespace)
+    else:
+        sources = await _from_cluster(access, everywhere=everywhere)
+    if keys:
+        return replace(sources, keys=export.keys_in(read(keys), keys))
+    try:
+        async with access.connect() as connection:
+            return replace(sources, keys=await cluster_keys(connection.cluster, keys_namespace))
+    except Problem as problem:
+        gap = f"The public keys cannot be read ({problem}). To verify the audit trails, pass --keys."
+        return replace(sources, gaps=(*sources.gaps, gap))
+
+
+async def _from_cluster(access: Access, *, everywhere: bool) -> Sources:
+    """A permit in any namespace can grant access to the selected one."""
+    async with access.connect() as connection:
+        try:
+            return Sources(await client.list_permits(connection, everywhere=True), connection.namespace)
+        except Forbidden:
+            if everywhere:
+                raise
+        return Sources(await client.list_permits(connection, everywhere=False), connection.namespace, (OTHER_NAMESPACES,))
+
+
+def _exported(path: str, objects: Sequence[Manifest]) -> list[Manifest]:
+    """An empty file is the export of a period without permits."""
+    permits = export.permits_in(objects)
+    if objects and not permits:
+        raise Invalid(Reason.INVALID, f"{path} contains no ResourcePermit: pass a file from `permit export`")
+    return permits
+
+
+def _latest(versions: Iterable[Manifest]) -> list[Manifest]:
+    """Of several exports of one permit, the one with the longest audit trail."""
+    ordered = sorted(versions, key=lambda each: len(transitions_of(each)))
+    return list({(place_of(each), str(each["metadata"].get("uid"))): each for each in ordered}.values())

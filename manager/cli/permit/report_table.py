@@ -1,0 +1,31 @@
+"""Formats an access report as a table."""
+
+from collections.abc import Iterator
+
+from manager.cli.columns import aligned
+from manager.permit_client.report import Report, Trail
+from policy.kube.timestamps import format_time
+from policy.permits.report import Row
+from policy.plan.messages.failures import some
+
+_COLUMNS = ("PERMIT", "WHO", "WHAT", "WHERE", "APPROVED BY", "START", "END", "TRAIL", "FINDINGS", "REASON")
+
+
+def report_table(report: Report) -> Iterator[str]:
+    """A header, and one line for each permit."""
+    return aligned([_COLUMNS, *(_cells(*each) for each in report.rows)])
+
+
+def _cells(row: Row, trail: Trail) -> tuple[str, ...]:
+    return (
+        f"{row.namespace}/{row.name}",
+        ", ".join(row.holders),
+        some(row.roles or row.objects) or "-",
+        some(row.where) or "(whole cluster)",
+        ", ".join(row.approvers) or "(automatic)",
+        format_time(row.start),
+        format_time(row.end) if row.end else "(not ended)",
+        trail,
+        ", ".join(each.label for each in row.findings) or "-",
+        row.reason,
+    )

@@ -1,0 +1,90 @@
+"""The findings of a permit, its real end, and the warning about open sessions."""
+
+from datetime import timedelta
+
+import pytest
+
+from apis.copyhold.resourcepermit import KIND
+from apis.kind import Parent
+from apis.meta import MANAGED, ORIGIN_PREFIX, RBAC, Key
+from policy.findings.collect import findings
+from policy.permits.excess import excess_of
+from policy.permits.manager_steps import retain
+from policy.permits.outcome import last_entry, overdue_entry
+from policy.permits.period import period_of
+from policy.permits.remains import Query, remaining, search_result
+from policy.permits.schedule import with_active
+from policy.permits.sessions import session_warning
+from policy.permits.widening import widen
+from policy.ssa.origin import origin_value
+from tests.manager.permits.lifecycle import BOB, GRANT, Life
+
+
+def widened(resource: str = "secrets", namespace: str = "solar") -> Life:
+    """An Active permit whose role has gained a resource."""
+    life = Life().active()
+    change = widen(life.status, [GRANT | {"resources": [resource], "namespace": namespace}], ["Role solar/reader"])
+    return life.take((change.status, change.step))
+
+
+def test_a_finding_is_urgent_at_first_and_then_a_note() -> None:
+    def found(days: int = 0) -> dict[str, str]:
+        return {each.reason: each.urgency.name for each in findings([Parent(KIND, life.permit)], life.now + timedelta(days))}
+
+    life = widened()
+    assert found() == {"GrantsWidened": "ACCESS"}
+    remains = search_result([{"kind": "ClusterRoleBinding", "name": "kept", "change": "Created"}], [])
+    status = with_active(life.ask("Expired", BOB).status, {"remains": remains})
+    life.take((status, last_entry(status)))
+    assert found() == {"GrantsWidened": "NOTE", "AccessMayRemain": "ACCESS"}
+    assert found(days=1) == {"GrantsWidened": "NOTE", "AccessMayRemain": "NOTE"}
+
+
+@pytest.mark.parametrize("field", ["active", "transitions"])
+def test_either_record_of_a_finding_is_enough(field: str) -> None:
+    assert [each.label for each in excess_of({field: widened().status[field]})] == ["role widened"]
+
+
+def test_a_delayed_revocation_moves_the_real_end() -> None:
+    life = Life().active().ask("Expired", BOB)
+    life.now += timedelta(hours=2)
+    life.take((life.status, overdue_entry(life.status, "RoleBinding solar/readers", life.now)))
+    assert not period_of(life.status).end
+    life.take((life.status, last_entry(life.status)))
+    life.permit["status"] = retain(life.status, life.now)
+    assert (life.status["active"]["ended"], life.found()) == ("2026-03-01T14:00:08Z", [])
+
+
+@pytest.mark.parametrize("resource", ["pods/exec", "pods/log", "pods/portforward", "*", "secrets"])
+def test_the_end_warns_only_if_the_permit_allowed_sessions(resource: str) -> None:
+    life = widened(resource)
+    assert not session_warning(life.status)
+    assert bool(session_warning(life.ask("Expired", BOB).status)) == (resource != "secrets")
+
+
+OWN = "copyhold.dev/tenantresource/p-1"
+
+
+@pytest.mark.parametrize(
+    ("parent", "name", "created", "writer", "change"),
+    [
+        pytest.param("GlobalTenantResource//base", "team", True, OWN, None, id="global"),
+        pytest.param("TenantResource/solar/base", "team", True, OWN, None, id="local"),
+        pytest.param("TenantResource/solar/base", "team", True, "kubectl-edit", "Changed", id="edited"),
+        pytest.param("TenantResource/solar/base", "team", False, OWN, "Created", id="adopted"),
+        pytest.param("TenantResource/solar/base", "copy", True, OWN, "Created", id="copied metadata"),
+        pytest.param("TemplateInstance/solar/base", "team", True, OWN, "Created", id="a parent that is not searched"),
+    ],
+)
+def test_the_writes_of_a_parent_are_no_finding(parent: str, name: str, created: bool, writer: str, change: str | None) -> None:
+    origin = origin_value(Key(RBAC, "RoleBinding", "solar", "team"), parent, "Object", created=created)
+    metadata = {
+        "namespace": "solar",
+        "name": name,
+        "uid": "x",
+        "creationTimestamp": "2026-03-01T12:10:00Z",
+        "labels": {MANAGED: "true"},
+        "annotations": {f"{ORIGIN_PREFIX}p-1": origin},
+        "managedFields": [{"manager": writer, "operation": "Apply", "time": "2026-03-01T12:10:00Z"}],
+    }
+    assert (remaining(widened().status, Query(RBAC, "RoleBinding"), metadata) or {}).get("change") == change
