@@ -48,9 +48,14 @@ def read_text(path: str) -> str:
     return decode(name_of(path), data)
 
 
+def encoding_of(data: bytes) -> str:
+    """The encoding of a text, from its first four bytes."""
+    return next((encoding for start, encoding in _ENCODINGS if start.match(data)), "UTF-8")
+
+
 def decode(name: str, data: bytes) -> str:
     """Decode UTF-8, UTF-16 or UTF-32, and normalize the line endings. Raises Invalid."""
-    encoding = next((encoding for start, encoding in _ENCODINGS if start.match(data)), "UTF-8")
+    encoding = encoding_of(data)
     try:
         text = codecs.decode(data, encoding)
     except UnicodeDecodeError as error:

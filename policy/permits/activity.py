@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from enum import StrEnum
+from http import HTTPStatus
 from itertools import chain, pairwise
 
 from apis.copyhold.permitstatus import Phase
@@ -28,6 +29,7 @@ class Flag(StrEnum):
     """Why a request is listed first."""
 
     AFTER_END = "AfterEnd"
+    REFUSED = "Refused"
     IMPERSONATION = "Impersonation"
     EXEC = "Exec"
     SECRET_READ = "SecretRead"  # noqa: S105 (not a password)
@@ -74,15 +76,18 @@ def _end(transitions: list[Manifest]) -> datetime | None:
 
 def direct_link(granted: Granted, event: AuditEvent) -> str:
     """What links a request since the permit's start to the permit itself. Empty if nothing does."""
-    acting = _subjects(event.impersonated if event.impersonated.name else event.user)
+    acting = _subjects(event.impersonated if event.impersonated.name else event.user) | {event.subject}
     if any((event.binding, each) in granted.bindings for each in acting):
         return event.binding
     if granted.is_over(event.received):
         return ""
     if any(each in acting and via.endswith(f" through {event.binding}") for via, each in granted.grants):
         return event.binding
+    holders = {each for _, each in granted.bindings | granted.grants}
+    if event.code == HTTPStatus.FORBIDDEN and acting & holders:
+        return BY_SUBJECT
     # The log does not name the binding that allowed an impersonation.
-    if event.impersonated.name and not _subjects(event.user).isdisjoint(each for _, each in granted.bindings | granted.grants):
+    if event.impersonated.name and _subjects(event.user) & holders:
         return BY_SUBJECT
     return ""
 
@@ -97,6 +102,7 @@ def flags_of(granted: Granted, event: AuditEvent) -> list[Flag]:
     is_review = event.resource.partition(".")[2] in _REVIEW_GROUPS
     applies = {
         Flag.AFTER_END: granted.is_over(event.logged),
+        Flag.REFUSED: event.code == HTTPStatus.FORBIDDEN,
         Flag.IMPERSONATION: bool(event.impersonated.name),
         Flag.EXEC: connects,
         Flag.SECRET_READ: event.resource == "secrets" and event.verb in _READS,

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     multiple=True,
     required=True,
     metavar="FILE",
-    help="The API server's audit log as JSON Lines, plain or gzip, or - for standard input. Can be repeated, in any order.",
+    help="The audit log, or its export from EKS, GKE or AKS: a file, a folder, or - for standard input. Can be repeated.",
 )
 @click.option("--name", default="", metavar="NAME", help="The permit to use, if FILE contains several.")
 @click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True, help="The output format.")
@@ -31,9 +31,9 @@ if TYPE_CHECKING:
 def activity(access: Access, permit: str, logs: tuple[str, ...], name: str, output: str) -> int:
     """List the requests that were made under a permit.
 
-    Writes, reads of Secrets, exec, impersonation and uses after the end come first. The list includes the uses of tokens and
-    bindings that were created under the permit. The audit log needs the level Metadata or higher. A warning says if it does not
-    cover the permit's time, or has unreadable lines.
+    Refused requests, writes, reads of Secrets, exec, impersonation and uses after the end come first. The list includes the uses
+    of tokens and bindings that were created under the permit. The audit log needs the level Metadata or higher. A warning says
+    if it does not cover the permit's time, or has unreadable entries.
 
     FILE is the output of `export`, and needs no cluster. An argument that contains a slash or names an existing file is read as
     a file.

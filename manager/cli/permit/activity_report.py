@@ -43,8 +43,9 @@ def print_report(permit: Manifest, granted: Granted, log: AuditLog, activity: Ac
 def _warnings(granted: Granted, log: AuditLog, activity: Activity, gaps: Sequence[str]) -> Iterator[str]:
     for gap in gaps:
         yield f"the audit log does not cover the permit's time: {gap}: add the missing files with --audit-log"
-    for name in log.damaged:
-        yield f"{name} is a damaged gzip file, and was read only in part: copy it again"
+    yield from sorted(log.limits)
+    for damage in log.damaged:
+        yield f"{damage}, and was read only in part: copy it again"
     if log.unreadable:
         yield f"unreadable lines: {log.unreadable}; the first is {log.first_unreadable}"
     if not granted.bindings and not granted.grants:

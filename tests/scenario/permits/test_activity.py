@@ -66,8 +66,10 @@ def test_the_audit_log_shows_what_was_done_under_a_permit(permits: Permits, audi
     run("approve", name, "--yes")
     permits.reaches(permit, "Active")
     api, core = stage.api.with_token(tokens[holder]), f"/api/v1/namespaces/{home}"
-    eventually(lambda: api.request("GET", f"{core}/pods/read").expect(404))
+    eventually(lambda: allowed(stage.api, holder, verb="get", resource="pods", namespace=home))
+    api.request("GET", f"{core}/pods/read").expect(404)
     api.request("GET", f"{core}/secrets/password").expect(404)
+    api.request("GET", "/api/v1/namespaces/kube-system/secrets/refused").expect(403)
     api.request("POST", f"{core}/pods/shell/exec", command="sh").expect(400, 404)
     api.as_user(robot).request("GET", f"{core}/pods/impersonated").expect(404)
     request = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {}}
@@ -89,6 +91,7 @@ def test_the_audit_log_shows_what_was_done_under_a_permit(permits: Permits, audi
         own = f"RoleBinding {home}/incident"
         assert [(each["name"], each["user"], each["flags"], each["via"].partition("=")[0]) for each in requests] == [
             ("password", holder, ["SecretRead"], own),
+            ("refused", holder, ["Refused", "SecretRead"], "subject of the permit"),
             ("shell", holder, ["Exec"], own),
             ("impersonated", holder, ["Impersonation"], "subject of the permit"),
             ("robot", holder, ["Write"], own),

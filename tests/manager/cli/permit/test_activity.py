@@ -138,8 +138,8 @@ def test_a_log_that_does_not_cover_the_permit_is_reported(minutes: tuple[int, ..
 
 
 def test_unreadable_lines_are_counted(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("manager.permit_client.audit_log.LONGEST_LINE", 1000)
-    found = report(b"\n\xff{\n" + lines([], {}, event(user="x"), event(verb="x" * 5000), event()))
+    monkeypatch.setattr("manager.permit_client.log_entries.LONGEST_ENTRY", 1000)
+    found = report(b"\n\xff{\n" + lines(7, {}, event(user="x"), event(verb="x" * 5000), event()))
     assert (found["log"]["unreadableLines"], len(found["requests"])) == (5, 1)
     assert "the first is line 2 of" in found["warnings"][-1]
 
@@ -162,7 +162,7 @@ def test_the_latest_version_of_a_permit_is_selected_from_an_archive() -> None:
     [
         ({}, (), 1, "no audit event (unreadable lines: 1)"),
         ({}, ("--audit-log", "absent"), 3, "absent: no such file"),
-        ({}, ("--audit-log", "."), 1, "pass a file that you can read"),
+        ({}, ("--audit-log", "permit.json/log"), 1, "pass a file that you can read"),
         ({}, ("--audit-log", "-"), 2, "only once"),
         ({}, ("--name", "other"), 3, "no such ResourcePermit"),
         ({"transitions": []}, (), 1, "has no activation"),
