@@ -22,6 +22,7 @@ DIFFERENT = {
     "base64.": "not there",
     "jsonpatch.": "not there",
     '"abc".reverse()': "not there",
+    ".includes(": "added in Kubernetes 1.37",
     "%e": "an older form",
     "lists.range(200)": "costs less there",
 }

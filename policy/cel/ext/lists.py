@@ -160,6 +160,11 @@ def last_index_of(budget: Budget, items: Items, wanted: Any) -> int:
     return next((place for place in range(len(items) - 1, -1, -1) if equal(items[place], wanted, budget)), -1)
 
 
+def includes(budget: Budget, target: Any, wanted: Any) -> bool:
+    """Return True if a list contains `wanted`, or if any other value equals it."""
+    return index_of(budget, target if isinstance(target, list | tuple) else [target], wanted) >= 0
+
+
 def cut(budget: Budget, items: Items, start: int, end: int) -> Items:
     """Return the values from `start` (inclusive) to `end` (exclusive)."""
     if not 0 <= start <= end <= len(items):
@@ -243,6 +248,7 @@ LIBRARY = Library(
             member((list_of(list_of(T)),), list_of(T), flatten, budget=True),
             member((list_of(DYN), INT), list_of(DYN), flatten, budget=True),
         ),
+        Function("includes", member((DYN, DYN), BOOL, includes, budget=True)),
         Function("indexOf", member((list_of(T), T), INT, index_of, budget=True)),
         Function("isSorted", *(member((list_of(kind),), BOOL, is_sorted, budget=True) for kind in SORTABLE)),
         Function("lastIndexOf", member((list_of(T), T), INT, last_index_of, budget=True)),
