@@ -1,7 +1,4 @@
-"""Attacks by tenants: forged ownership metadata and records, other ServiceAccounts and namespaces, and Secret leaks.
-
-The case numbers refer to the known failures of other operators.
-"""
+"""Attacks by tenants: forged ownership metadata and records, other ServiceAccounts and namespaces, and Secret leaks."""
 
 import base64
 import io

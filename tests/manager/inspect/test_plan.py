@@ -529,7 +529,7 @@ def test_missing_permission_of_the_service_account_is_shown(stage: Stage, kubeco
     assert "tobesecret" not in json.dumps(targets)
 
 
-def test_case_019_secret_is_compared_by_value_and_shown_only_by_paths(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
+def test_secret_is_compared_by_value_and_shown_only_by_paths(stage: Stage, kubeconfig: str, tmp_path: Path) -> None:
     secret = ref("v1", "Secret", "pull", stage.home) | {"stringData": {"key": "tobesecret"}}
     stage.api.create(secret | {"data": {"other": "b2xk"}}).expect(201)
     changed = secret | {"stringData": {"other": "changed"}}

@@ -319,7 +319,7 @@ def test_yes_flag_is_required_without_a_terminal(stage: Stage, kubeconfig: str) 
 
 
 @pytest.mark.e2e
-def test_case_062_uninstall_leaves_nothing_that_blocks_a_deletion(server: Access, tmp_path: Path) -> None:
+def test_uninstall_leaves_nothing_that_blocks_a_deletion(server: Access, tmp_path: Path) -> None:
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
         config = str(own.access.kubeconfig(tmp_path / "own"))
         for kind in kinds():

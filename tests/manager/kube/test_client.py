@@ -213,7 +213,7 @@ async def test_list_reads_all_pages_and_sets_api_version_and_kind() -> None:
     assert all(query["labelSelector"] == ["a in (b,c)"] and query["fieldSelector"] == ["metadata.name=x"] for query in queries)
 
 
-async def test_case_074_list_restarts_when_the_continue_token_expires() -> None:
+async def test_list_restarts_when_the_continue_token_expires() -> None:
     first = {"metadata": {"resourceVersion": "5", "continue": "c"}, "items": [{"metadata": {"name": "vanished"}}]}
     again = {"metadata": {"resourceVersion": "8"}, "items": [{"metadata": {"name": "stays"}}]}
     wire = FakeClient((200, first), failure(410, "The provided continue parameter is too old"), (200, again))
@@ -223,7 +223,7 @@ async def test_case_074_list_restarts_when_the_continue_token_expires() -> None:
     assert "continue" not in wire.asked[2]["query"]
 
 
-async def test_case_074_list_that_keeps_expiring_is_unavailable() -> None:
+async def test_list_that_keeps_expiring_is_unavailable() -> None:
     first = {"metadata": {"resourceVersion": "5", "continue": "c"}, "items": []}
     wire = FakeClient(*[(200, first), failure(410, "too old")] * RESTARTS)
     with pytest.raises(Unavailable):
@@ -256,7 +256,7 @@ async def test_watch_yields_events_and_bookmarks() -> None:
     assert 300 <= int(query["timeoutSeconds"][0]) <= 400
 
 
-async def test_case_073_expired_is_raised_for_a_410_status_and_for_an_error_event() -> None:
+async def test_expired_is_raised_for_a_410_status_and_for_an_error_event() -> None:
     status = {"kind": "Status", "code": 410, "message": "too old resource version: 5 (9)"}
     wire = FakeClient()
     wire.lines = [orjson.dumps({"type": "ERROR", "object": status})]
@@ -493,7 +493,7 @@ EXPIRED = {"kind": "Status", "status": "Failure", "reason": "Expired", "code": 4
 
 
 @pytest.mark.parametrize("form", ["status", "event"])
-async def test_case_073_follow_delivers_missed_changes_after_an_expired_version(
+async def test_follow_delivers_missed_changes_after_an_expired_version(
     server: Access, namespace: str, monkeypatch: pytest.MonkeyPatch, form: str
 ) -> None:
     expired = FakeClient()
@@ -532,7 +532,7 @@ async def test_case_073_follow_delivers_missed_changes_after_an_expired_version(
             await following
 
 
-async def test_case_074_list_from_an_api_server_is_complete_after_an_expired_token(
+async def test_list_from_an_api_server_is_complete_after_an_expired_token(
     server: Access, namespace: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async with connected(server) as cluster:
@@ -607,7 +607,7 @@ class Proxy:
         sink.close()
 
 
-async def test_case_071_silent_watch_is_replaced_without_losing_events(server: Access, namespace: str) -> None:
+async def test_silent_watch_is_replaced_without_losing_events(server: Access, namespace: str) -> None:
     direct = endpoint(server)
     got: asyncio.Queue[Any] = asyncio.Queue()
     states: list[WatchState] = []
@@ -643,7 +643,7 @@ async def test_case_071_silent_watch_is_replaced_without_losing_events(server: A
             await following
 
 
-async def test_case_025_crd_that_is_created_later_is_found_without_a_restart(
+async def test_crd_that_is_created_later_is_found_without_a_restart(
     server: Access, api: Api, temporary: Callable[[Manifest], Manifest], unique: Callable[[str], str]
 ) -> None:
     plural = unique("carts").replace("-", "")

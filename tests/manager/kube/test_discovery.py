@@ -113,7 +113,7 @@ async def test_an_unknown_kind_blocks_and_names_the_remedy() -> None:
     assert caught.value.reason == Reason.KIND_UNKNOWN
 
 
-async def test_case_025_a_kind_that_is_created_later_is_found() -> None:
+async def test_a_kind_that_is_created_later_is_found() -> None:
     """An unknown kind causes a new read of discovery, but at most every few seconds."""
     server = Server()
     for _ in range(5):

@@ -153,7 +153,7 @@ async def test_watches_that_end_within_a_second_are_retried_with_backoff() -> No
 
 
 @pytest.mark.parametrize("gap", [Expired("too old"), None], ids=["410 in the watch", "410 in the next watch"])
-async def test_case_073_after_an_expired_version_the_differences_are_delivered(gap: Problem | None) -> None:
+async def test_after_an_expired_version_the_differences_are_delivered(gap: Problem | None) -> None:
     before = listing(5, item("same", 1), item("changed", 2), item("vanished", 3), item("replaced", 4, uid="old"))
     after = listing(50, item("same", 1), item("changed", 40), item("new", 41), item("replaced", 42, uid="young"))
     expired = Expired("too old")

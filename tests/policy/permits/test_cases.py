@@ -1,4 +1,4 @@
-"""Known failures of other temporary access systems, by case number, as tests of the pure rules."""
+"""Known failures of other temporary access systems, as tests of the pure rules."""
 
 import random
 from collections.abc import Callable, Generator
@@ -31,8 +31,6 @@ from tests.policy.permits.build import (
 )
 from tests.policy.permits.build import rules as approvals
 
-# 83
-
 
 @pytest.mark.parametrize("minutes", [60, 61, 60 * 24 * 365])
 def test_approval_is_refused_from_the_deadline_on(minutes: float) -> None:
@@ -41,9 +39,6 @@ def test_approval_is_refused_from_the_deadline_on(minutes: float) -> None:
     assert (refused.code, "approvals.deadline" in refused.message) == (409, True)
     assert due(permit(status), at(minutes)).action == Action.EXPIRE
     assert lifecycle.apply_request(permit(status), wish(status, "Approved"), SUE, at(59.9)).status["phase"] == "Approved"
-
-
-# 85
 
 
 @pytest.mark.parametrize(
@@ -66,8 +61,6 @@ def test_requester_cannot_approve_with_the_same_name_or_uid(again: Manifest, ref
     else:
         assert lifecycle.apply_request(permit(status), wish(status, "Approved"), again, at(5)).status["phase"] == "Approved"
 
-
-# 88
 
 LATER = snapshot(startTime="2026-08-31T12:00:00Z")
 """Starts two hours after the creation of the permit."""
@@ -99,9 +92,6 @@ def test_scheduled_permit_starts_in_time_or_never(status: Manifest, now: datetim
     assert (found.action, found.reason) == (action, reason)
 
 
-# 89
-
-
 @pytest.mark.parametrize("phase", [phase for phase in Phase if phase != Phase.EXPIRED])
 def test_ending_a_permit_overwrites_no_earlier_record(phase: Phase) -> None:
     before = in_phase(phase)
@@ -116,9 +106,6 @@ def test_ending_a_permit_overwrites_no_earlier_record(phase: Phase) -> None:
         assert change.status["keepUntil"] == before["keepUntil"]
 
 
-# 91
-
-
 def test_member_of_both_teams_counts_as_one_reviewer() -> None:
     teams = [{"kind": "Group", "name": "a"}, {"kind": "Group", "name": "b"}]
     status = requested(snapshot(approvals(required=2, approvers=teams)))
@@ -129,9 +116,6 @@ def test_member_of_both_teams_counts_as_one_reviewer() -> None:
         assert "has approved already" in refusal(once, wish(once, "Approved"), again, at(6)).message
     other = {"name": "sue", "type": "User", "groups": ["b"]}
     assert lifecycle.apply_request(permit(once), wish(once, "Approved"), other, at(6)).status["phase"] == "Approved"
-
-
-# 95
 
 
 @dataclass

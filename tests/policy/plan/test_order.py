@@ -67,7 +67,7 @@ def test_dependencies_are_written_first() -> None:
     ]
 
 
-def test_case_049_removal_uses_the_reverse_order() -> None:
+def test_removal_uses_the_reverse_order() -> None:
     ranks = [rank(decision.key) for decision in in_apply_order(taken(kind) for kind in KINDS)]
     assert ranks == sorted(ranks, reverse=True)
     assert ranks[-1] == rank(Key("", "Namespace", "", "a"))

@@ -1,4 +1,4 @@
-"""Known failures of similar tools, group C: CRDs that are installed and deleted."""
+"""Known failures of similar tools: CRDs that are installed and deleted."""
 
 from functools import partial
 
@@ -12,7 +12,7 @@ from tests.support.stage import Stage, config_map, group
 pytestmark = pytest.mark.soak
 
 
-def test_case_025_a_kind_that_is_installed_later_is_applied_without_a_restart(stage: Stage) -> None:
+def test_a_kind_that_is_installed_later_is_applied_without_a_restart(stage: Stage) -> None:
     manager = stage.manager()
     wanted, beside = widget(stage, "w", {"a": "1"}, stage.home), config_map("beside", {"a": "1"}, stage.home)
     parent = stage.global_resource("early", group(wanted), group(beside), scope="None", resyncPeriod="0s")
@@ -25,7 +25,7 @@ def test_case_025_a_kind_that_is_installed_later_is_applied_without_a_restart(st
     assert writes_of_another_look(stage, manager, parent) == []
 
 
-def test_case_025_target_of_an_unwatchable_kind_is_repaired_at_the_resync(stage: Stage) -> None:
+def test_target_of_an_unwatchable_kind_is_repaired_at_the_resync(stage: Stage) -> None:
     install(stage, definition(stage, version()))
     stage.manager()
     wanted = widget(stage, "w", {"a": "1"}, stage.home)
@@ -40,7 +40,7 @@ def test_case_025_target_of_an_unwatchable_kind_is_repaired_at_the_resync(stage:
     stage.there(wanted)
 
 
-def test_case_025_parent_reports_a_missing_watch_permission(stage: Stage) -> None:
+def test_parent_reports_a_missing_watch_permission(stage: Stage) -> None:
     install(stage, definition(stage, version()))
     manager = stage.manager()
     parent = stage.global_resource("unseen", group(widget(stage, "w", {"a": "1"}, stage.home)), scope="None", resyncPeriod="0s")
@@ -53,7 +53,7 @@ def test_case_025_parent_reports_a_missing_watch_permission(stage: Stage) -> Non
     assert writes_of_another_look(stage, manager, parent) == []
 
 
-def test_case_026_parent_can_be_deleted_after_the_crd_of_its_targets(stage: Stage) -> None:
+def test_parent_can_be_deleted_after_the_crd_of_its_targets(stage: Stage) -> None:
     kind = install(stage, definition(stage, version()))
     watchable(stage)
     manager = stage.manager()
@@ -68,7 +68,7 @@ def test_case_026_parent_can_be_deleted_after_the_crd_of_its_targets(stage: Stag
     stage.gone(beside)
 
 
-def test_case_026_targets_are_applied_again_after_their_crd_is_reinstalled(stage: Stage) -> None:
+def test_targets_are_applied_again_after_their_crd_is_reinstalled(stage: Stage) -> None:
     kind = install(stage, definition(stage, version()))
     watchable(stage)
     stage.manager()
@@ -85,7 +85,7 @@ def test_case_026_targets_are_applied_again_after_their_crd_is_reinstalled(stage
     assert stage.read(beside)["metadata"]["uid"] == before["metadata"]["uid"]
 
 
-def test_case_026_kind_of_a_slowly_terminating_crd_is_finally_reported_as_unknown(stage: Stage) -> None:
+def test_kind_of_a_slowly_terminating_crd_is_finally_reported_as_unknown(stage: Stage) -> None:
     """While a finalizer blocks the deletion of the CRD, the server answers creates with 403. No permission would help."""
     kind = install(stage, definition(stage, version()))
     watchable(stage)
@@ -114,7 +114,7 @@ def _says(stage: Stage, parent: Manifest, words: str) -> bool:
     return True
 
 
-def test_case_028_a_namespace_that_is_stuck_terminating_is_left_alone_and_reported(stage: Stage) -> None:
+def test_a_namespace_that_is_stuck_terminating_is_left_alone_and_reported(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     stuck, fine = stage.namespace("stuck", tenant), stage.namespace("fine", tenant)
     holder = stage.api.create(config_map("holder", {}, stuck, finalizers=["tests/slow"])).expect(201).body
@@ -137,7 +137,7 @@ def test_case_028_a_namespace_that_is_stuck_terminating_is_left_alone_and_report
     eventually(lambda: list(stage.items(parent)) == [f"ConfigMap {fine}/both"])
 
 
-def test_case_029_controller_starts_although_a_kind_is_unknown(stage: Stage) -> None:
+def test_controller_starts_although_a_kind_is_unknown(stage: Stage) -> None:
     missing, beside = widget(stage, "w", {"a": "1"}, stage.home), config_map("beside", {"a": "1"}, stage.home)
     parent = stage.global_resource("partial", group(missing, name="extra"), group(beside), scope="None")
     other = stage.global_resource("other", group(config_map("other", {"a": "1"}, stage.home)), scope="None")

@@ -1,4 +1,4 @@
-"""Known failures of similar tools, group B: immutable fields.
+"""Known failures of similar tools: immutable fields.
 
 The status names the field and the remedy. The live object is unchanged, and is recreated only with `policy.recreate`.
 A binding with a new role needs no policy.
@@ -48,7 +48,7 @@ def _binding(stage: Stage, role: str, name: str = "team") -> Manifest:
     }
 
 
-def test_case_020_changed_role_ref_replaces_the_binding(stage: Stage) -> None:
+def test_changed_role_ref_replaces_the_binding(stage: Stage) -> None:
     stage.manager()
     parent = _none(stage, "binding", group(_binding(stage, "view"), policy=OPEN))
     stage.ready(parent)
@@ -57,7 +57,7 @@ def test_case_020_changed_role_ref_replaces_the_binding(stage: Stage) -> None:
     assert stage.read(_binding(stage, "edit"))["roleRef"]["name"] == "edit"
 
 
-def test_case_020_renamed_binding_is_created_before_the_old_one_is_deleted(stage: Stage) -> None:
+def test_renamed_binding_is_created_before_the_old_one_is_deleted(stage: Stage) -> None:
     manager = stage.manager()
     parent = _none(stage, "binding", group(_binding(stage, "view")))
     stage.ready(parent)
@@ -85,7 +85,7 @@ def _expires(stage: Stage, job: Manifest) -> None:
     stage.gone(job)
 
 
-def test_case_022_expired_job_is_not_recreated_after_the_deadline_in_its_condition(stage: Stage) -> None:
+def test_expired_job_is_not_recreated_after_the_deadline_in_its_condition(stage: Stage) -> None:
     """The condition needs a deadline: `object == null` alone would run the Job again whenever it is missing."""
     manager = stage.manager()
     until = (datetime.now(UTC) + timedelta(minutes=5)).strftime("%Y-%m-%dT%H:%M:%SZ")
@@ -104,7 +104,7 @@ def test_case_022_expired_job_is_not_recreated_after_the_deadline_in_its_conditi
     assert item(stage, parent, f"Job {stage.home}/once")["reason"] == "ConditionNotMet"
 
 
-def test_case_022_finished_job_without_a_ttl_stays_and_is_not_run_again(stage: Stage) -> None:
+def test_finished_job_without_a_ttl_stays_and_is_not_run_again(stage: Stage) -> None:
     manager = stage.manager()
     parent = _none(stage, "once", group(_job(stage)))
     stage.ready(parent)
@@ -119,7 +119,7 @@ def test_case_022_finished_job_without_a_ttl_stays_and_is_not_run_again(stage: S
     stage.gone(job)
 
 
-def test_case_022_expired_job_without_a_condition_is_recreated(stage: Stage) -> None:
+def test_expired_job_without_a_condition_is_recreated(stage: Stage) -> None:
     stage.manager()
     parent = _none(stage, "again", group(_job(stage, 60)))
     stage.ready(parent)
@@ -130,7 +130,7 @@ def test_case_022_expired_job_without_a_condition_is_recreated(stage: Stage) -> 
     assert "deletionTimestamp" not in again["metadata"]
 
 
-def test_case_023_a_secret_of_another_type_is_refused_and_the_old_one_stays(stage: Stage) -> None:
+def test_a_secret_of_another_type_is_refused_and_the_old_one_stays(stage: Stage) -> None:
     manager = stage.manager()
     content = {"username": "solar", "password": "correct-horse-battery"}
     secret = ref("v1", "Secret", "login", stage.home) | {"type": "Opaque", "stringData": content}
@@ -143,7 +143,7 @@ def test_case_023_a_secret_of_another_type_is_refused_and_the_old_one_stays(stag
     assert content["password"] not in status
 
 
-def test_case_023_an_immutable_config_map_is_neither_changed_nor_made_mutable(stage: Stage) -> None:
+def test_an_immutable_config_map_is_neither_changed_nor_made_mutable(stage: Stage) -> None:
     manager = stage.manager()
     frozen = config_map("frozen", {"a": "1"}, stage.home) | {"immutable": True}
     parent = _none(stage, "frozen", group(config_map("frozen", {"a": "1"}, stage.home), policy=OPEN))

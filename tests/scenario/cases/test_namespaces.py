@@ -1,4 +1,4 @@
-"""Known failures of similar tools, group D: namespaces that are created, deleted or moved to another Tenant."""
+"""Known failures of similar tools: namespaces that are created, deleted or moved to another Tenant."""
 
 import asyncio
 from typing import Any
@@ -23,7 +23,7 @@ def _copy(namespace: str, value: str = "1") -> Manifest:
     return config_map("copy", {"a": value}, namespace)
 
 
-def test_case_031_nothing_is_created_in_a_terminating_namespace(stage: Stage) -> None:
+def test_nothing_is_created_in_a_terminating_namespace(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     place = stage.namespace("slow", tenant)
     holder = stage.api.create(config_map("holder", {}, place, finalizers=["tests/slow"])).expect(201).body
@@ -45,7 +45,7 @@ def test_case_031_nothing_is_created_in_a_terminating_namespace(stage: Stage) ->
     assert target_writes(manager.since(mark)) == []
 
 
-def test_case_032_namespace_that_left_its_tenant_is_cleaned_up_and_gets_no_finalizer(stage: Stage) -> None:
+def test_namespace_that_left_its_tenant_is_cleaned_up_and_gets_no_finalizer(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     place = stage.namespace("leaver", tenant)
     manager = stage.manager()
@@ -63,7 +63,7 @@ def test_case_032_namespace_that_left_its_tenant_is_cleaned_up_and_gets_no_final
     assert [one for one in manager.writes_since(0) if one.path.endswith(f"/namespaces/{place}")] == []
 
 
-def test_case_034_namespace_created_after_the_parent_gets_later_updates(stage: Stage) -> None:
+def test_namespace_created_after_the_parent_gets_later_updates(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     early = stage.namespace("early", tenant)
     stage.manager()
@@ -77,7 +77,7 @@ def test_case_034_namespace_created_after_the_parent_gets_later_updates(stage: S
     assert stage.ready(parent)["message"] == "reconciled 2 targets"
 
 
-def test_case_035_new_namespace_gets_its_copy_without_a_resync(stage: Stage) -> None:
+def test_new_namespace_gets_its_copy_without_a_resync(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     stage.manager()
     parent = _over(stage, "copies", group(_copy("")))
@@ -86,7 +86,7 @@ def test_case_035_new_namespace_gets_its_copy_without_a_resync(stage: Stage) -> 
     stage.there(_copy(late))
 
 
-def test_case_037_last_namespace_recovers_when_the_conflicting_object_is_deleted(stage: Stage) -> None:
+def test_last_namespace_recovers_when_the_conflicting_object_is_deleted(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(word, tenant) for word in ("a", "b", "c")]
     blocker = stage.create(_copy(places[1], "theirs"))
@@ -103,8 +103,8 @@ def test_case_037_last_namespace_recovers_when_the_conflicting_object_is_deleted
     assert stage.read(_copy(places[1]))["data"] == {"a": "1"}
 
 
-def test_case_038_queue_drains_after_many_namespaces_are_deleted_at_once(stage: Stage) -> None:
-    """The original case has 500 namespaces. This test uses 100, because two CPUs need minutes to delete 500."""
+def test_queue_drains_after_many_namespaces_are_deleted_at_once(stage: Stage) -> None:
+    """The test uses only 100 namespaces, because two CPUs need minutes to delete 500."""
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(f"n{number}", tenant) for number in range(100)]
     manager = stage.manager()

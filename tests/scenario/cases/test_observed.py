@@ -1,4 +1,4 @@
-"""Known failures of similar tools, group J: failures observed in the most similar tool."""
+"""Known failures of similar tools: failures observed in the most similar tool."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -33,7 +33,7 @@ def _applies(sent: list[Sent]) -> list[Sent]:
     return [one for one in target_writes(sent) if one.method == "PATCH"]
 
 
-def test_case_112_parent_deleted_during_its_first_reconcile_leaks_nothing(stage: Stage) -> None:
+def test_parent_deleted_during_its_first_reconcile_leaks_nothing(stage: Stage) -> None:
     manager = stage.manager()
     parent = stage.global_resource("brief", group(template=_many(900, stage.home)), scope="None")
 
@@ -50,7 +50,7 @@ def test_case_112_parent_deleted_during_its_first_reconcile_leaks_nothing(stage:
     assert _count(stage, stage.home) == 0
 
 
-def test_case_113_parent_with_8000_targets_becomes_ready_and_then_writes_nothing(stage: Stage) -> None:
+def test_parent_with_8000_targets_becomes_ready_and_then_writes_nothing(stage: Stage) -> None:
     places = [stage.namespace(f"n{number}", labels="many") for number in range(8)]
     tenant = stage.tenant(plan=stage.mark)
     for place in places:
@@ -87,7 +87,7 @@ def _uid(manifest: Manifest) -> str:
 
 
 @pytest.mark.parametrize("leaver", [0, 1], ids=["the creator is deleted", "the second parent is deleted"])
-def test_case_114_deleting_one_of_two_conflicting_parents_applies_the_other_value_in_place(stage: Stage, leaver: int) -> None:
+def test_deleting_one_of_two_conflicting_parents_applies_the_other_value_in_place(stage: Stage, leaver: int) -> None:
     stage.manager()
     targets = [config_map("shared", {"a": str(number)}, stage.home) for number in (1, 2)]
     first = stage.global_resource("first", group(targets[0]), scope="None", resyncPeriod="0s")
@@ -125,7 +125,7 @@ def _until(events: Iterator[Event], done: Any) -> Iterator[Event]:
     raise AssertionError("the watch ended before the remaining parent's value was applied")
 
 
-def test_case_115_when_a_namespace_joins_only_that_namespace_is_written(stage: Stage) -> None:
+def test_when_a_namespace_joins_only_that_namespace_is_written(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(f"n{number}", tenant) for number in range(20)]
     manager = stage.manager()
@@ -148,7 +148,7 @@ def test_case_115_when_a_namespace_joins_only_that_namespace_is_written(stage: S
     assert read == []
 
 
-def test_case_116_idle_controller_with_2000_targets_sends_no_requests(private_stage: Stage) -> None:
+def test_idle_controller_with_2000_targets_sends_no_requests(private_stage: Stage) -> None:
     stage = private_stage  # on a shared server, another test's CRD makes the controller list the kinds that it could not find
     manager = stage.manager()
     parent = stage.global_resource("idle", group(template=_many(2000, stage.home), policy=OPEN), scope="None")

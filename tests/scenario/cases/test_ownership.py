@@ -1,4 +1,4 @@
-"""Known failures of similar tools, group E: pruning, ownership and deletion."""
+"""Known failures of similar tools: pruning, ownership and deletion."""
 
 from typing import Any
 
@@ -33,7 +33,7 @@ def _none(stage: Stage, word: str, *groups: Manifest, **spec: Any) -> Manifest:
 # Moving and renaming.
 
 
-def test_case_040_moved_target_keeps_its_uid_if_the_new_parent_is_edited_first(stage: Stage) -> None:
+def test_moved_target_keeps_its_uid_if_the_new_parent_is_edited_first(stage: Stage) -> None:
     stage.manager()
     target = _here(stage, "moving")
     old = _none(stage, "old", group(_here(stage, "stays")), group(target))
@@ -62,7 +62,7 @@ def test_case_040_moved_target_keeps_its_uid_if_the_new_parent_is_edited_first(s
     stage.gone(target)
 
 
-def test_case_040_moved_target_keeps_its_uid_if_the_old_parent_is_edited_first(stage: Stage) -> None:
+def test_moved_target_keeps_its_uid_if_the_old_parent_is_edited_first(stage: Stage) -> None:
     """The old parent waits briefly before pruning, so the new parent can take over the target."""
     stage.manager()
     target = _here(stage, "moving")
@@ -80,7 +80,7 @@ def test_case_040_moved_target_keeps_its_uid_if_the_old_parent_is_edited_first(s
     stage.gone(target)
 
 
-def test_case_040_orphaned_and_adopted_target_keeps_its_uid(stage: Stage) -> None:
+def test_orphaned_and_adopted_target_keeps_its_uid(stage: Stage) -> None:
     stage.manager()
     target = _here(stage, "moving")
     old = _none(stage, "old", group(_here(stage, "stays")), group(target))
@@ -98,7 +98,7 @@ def test_case_040_orphaned_and_adopted_target_keeps_its_uid(stage: Stage) -> Non
     assert (_uid(taken), held_by(new, taken)) == (_uid(before), "adopted")
 
 
-def test_case_040_targets_that_move_while_their_old_parent_is_cordoned_keep_their_uid(stage: Stage) -> None:
+def test_targets_that_move_while_their_old_parent_is_cordoned_keep_their_uid(stage: Stage) -> None:
     stage.manager()
     target = _here(stage, "moving")
     old = _none(stage, "old", group(_here(stage, "stays")), group(target))
@@ -114,7 +114,7 @@ def test_case_040_targets_that_move_while_their_old_parent_is_cordoned_keep_thei
     stage.ready(old)
 
 
-def test_case_041_a_parent_is_renamed_by_orphaning_and_adopting(stage: Stage) -> None:
+def test_a_parent_is_renamed_by_orphaning_and_adopting(stage: Stage) -> None:
     stage.manager()
     targets = [_here(stage, f"keep-{number}") for number in range(3)]
     old = _none(stage, "before", group(*targets))
@@ -138,7 +138,7 @@ def test_case_041_a_parent_is_renamed_by_orphaning_and_adopting(stage: Stage) ->
 # Guards.
 
 
-def test_case_043_unmanaged_objects_do_not_increase_the_delete_budget(stage: Stage) -> None:
+def test_unmanaged_objects_do_not_increase_the_delete_budget(stage: Stage) -> None:
     mine = [_here(stage, f"mine-{number}") for number in range(12)]
     foreign = [_here(stage, f"foreign-{number}") for number in range(13)]
     for manifest in foreign:
@@ -161,7 +161,7 @@ def test_case_043_unmanaged_objects_do_not_increase_the_delete_budget(stage: Sta
         assert stage.read(manifest)["data"] == {"a": "1"}
 
 
-def test_case_044_refused_deletion_stays_in_the_inventory_and_is_retried(stage: Stage) -> None:
+def test_refused_deletion_stays_in_the_inventory_and_is_retried(stage: Stage) -> None:
     stage.manager()
     account = stage.service_account("writer")
     rule = {"apiGroups": [""], "resources": ["configmaps"]}
@@ -182,7 +182,7 @@ def test_case_044_refused_deletion_stays_in_the_inventory_and_is_retried(stage: 
 
 
 @pytest.mark.parametrize("carried_out", [False, True], ids=["before the write", "before the response"])
-def test_case_046_controller_crash_at_any_write_leaks_nothing(stage: Stage, carried_out: bool) -> None:
+def test_controller_crash_at_any_write_leaks_nothing(stage: Stage, carried_out: bool) -> None:
     for last in range(1, 20):
         targets = [_here(stage, f"made-{last}-{number}") for number in range(2)]
         parent = _none(stage, f"mortal-{last}", group(*targets))
@@ -208,7 +208,7 @@ def test_case_046_controller_crash_at_any_write_leaks_nothing(stage: Stage, carr
 
 
 @pytest.mark.parametrize("carried_out", [False, True], ids=["before the write", "before the response"])
-def test_case_046_cleanup_is_finished_after_a_crash_at_any_write(stage: Stage, carried_out: bool) -> None:
+def test_cleanup_is_finished_after_a_crash_at_any_write(stage: Stage, carried_out: bool) -> None:
     for last in range(1, 20):
         targets = [_here(stage, f"unmade-{last}-{number}") for number in range(2)]
         parent = _none(stage, f"leaving-{last}", group(*targets))
@@ -253,7 +253,7 @@ def _dies(stage: Stage, parent: Manifest, last: int, *, carried_out: bool) -> bo
     return clusters[0].killed.is_set()
 
 
-def test_case_047_object_with_copied_labels_is_never_changed(stage: Stage) -> None:
+def test_object_with_copied_labels_is_never_changed(stage: Stage) -> None:
     """Other controllers may copy labels, so only the managedFields entry proves ownership."""
     manager = stage.manager()
     target = _here(stage, "original")
@@ -276,7 +276,7 @@ def test_case_047_object_with_copied_labels_is_never_changed(stage: Stage) -> No
     assert not [one for one in manager.writes_since(0) if one.path.endswith("/child")]
 
 
-def test_case_049_targets_are_deleted_in_reverse_order_of_creation(stage: Stage) -> None:
+def test_targets_are_deleted_in_reverse_order_of_creation(stage: Stage) -> None:
     manager = stage.manager()
     account = ref("v1", "ServiceAccount", "worker", stage.home)
     role = ref(f"{RBAC}/v1", "Role", "worker", stage.home) | {"rules": []}
@@ -299,7 +299,7 @@ def _order(manager: RunningController, method: str, mark: int) -> list[str]:
     return [one.path.split("/")[-2] for one in target_writes(manager.since(mark)) if one.method == method]
 
 
-def test_case_050_parent_can_be_deleted_although_its_source_is_missing(stage: Stage) -> None:
+def test_parent_can_be_deleted_although_its_source_is_missing(stage: Stage) -> None:
     stage.manager()
     source = stage.create(config_map("source", {"a": "1"}, stage.home))
     read = {"index": "source", "apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": "source"}
@@ -316,7 +316,7 @@ def test_case_050_parent_can_be_deleted_although_its_source_is_missing(stage: St
     stage.gone(target)
 
 
-def test_case_052_source_with_labels_of_another_tool_is_copied_and_cleaned_up(stage: Stage) -> None:
+def test_source_with_labels_of_another_tool_is_copied_and_cleaned_up(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     place = stage.namespace("a", tenant)
     labels = {"share": "yes", "app.kubernetes.io/managed-by": "Helm"}
@@ -332,7 +332,7 @@ def test_case_052_source_with_labels_of_another_tool_is_copied_and_cleaned_up(st
     stage.ready(parent)
 
 
-def test_case_052_copy_of_a_target_does_not_inherit_its_ownership_labels(stage: Stage) -> None:
+def test_copy_of_a_target_does_not_inherit_its_ownership_labels(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     place = stage.namespace("a", tenant)
     stage.manager()
@@ -348,7 +348,7 @@ def test_case_052_copy_of_a_target_does_not_inherit_its_ownership_labels(stage: 
     stage.ready(second)
 
 
-def test_case_053_delete_spares_a_new_object_with_the_same_name(stage: Stage) -> None:
+def test_delete_spares_a_new_object_with_the_same_name(stage: Stage) -> None:
     """Every delete request has a UID precondition."""
     target = _here(stage, "raced")
     others: list[Manifest] = []
@@ -370,7 +370,7 @@ def test_case_053_delete_spares_a_new_object_with_the_same_name(stage: Stage) ->
 
 
 @pytest.mark.parametrize("leaver", [0, 1], ids=["the creator leaves first", "the second parent leaves first"])
-def test_case_055_a_shared_target_stays_until_its_last_parent_leaves(stage: Stage, leaver: int) -> None:
+def test_a_shared_target_stays_until_its_last_parent_leaves(stage: Stage, leaver: int) -> None:
     manager = stage.manager()
     target = _here(stage, "shared")
     first = _none(stage, "first", group(target))
@@ -389,7 +389,7 @@ def test_case_055_a_shared_target_stays_until_its_last_parent_leaves(stage: Stag
     stage.gone(target)
 
 
-def test_case_056_one_object_in_two_versions_is_refused_with_the_names_of_both_sources(stage: Stage) -> None:
+def test_one_object_in_two_versions_is_refused_with_the_names_of_both_sources(stage: Stage) -> None:
     install(stage, definition(stage, version("v1"), version("v2", storage=False)))
     manager = stage.manager()
     old, new = (widget(stage, "web", {"a": "b"}, stage.home, version=name) for name in ("v1", "v2"))
@@ -407,7 +407,7 @@ def test_case_056_one_object_in_two_versions_is_refused_with_the_names_of_both_s
     stage.there(new)
 
 
-def test_case_058_no_target_is_recreated_during_foreground_deletion_of_the_parent(stage: Stage) -> None:
+def test_no_target_is_recreated_during_foreground_deletion_of_the_parent(stage: Stage) -> None:
     manager = stage.manager()
     targets = [_here(stage, f"child-{number}") for number in range(3)]
     parent = _none(stage, "foreground", group(*targets))
@@ -420,7 +420,7 @@ def test_case_058_no_target_is_recreated_during_foreground_deletion_of_the_paren
     assert sorted(one.method for one in target_writes(manager.since(mark))) == ["DELETE"] * 3
 
 
-def test_case_058_copy_is_deleted_once_after_foreground_deletion_of_its_source(stage: Stage) -> None:
+def test_copy_is_deleted_once_after_foreground_deletion_of_its_source(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     place = stage.namespace("a", tenant)
     source = stage.create(config_map("source", {"a": "1"}, stage.home, labels={"share": "yes"}, finalizers=["tests/slow"]))
@@ -441,7 +441,7 @@ def test_case_058_copy_is_deleted_once_after_foreground_deletion_of_its_source(s
     assert [one.method for one in target_writes(manager.since(mark))] == ["DELETE"]
 
 
-def test_case_059_no_target_ever_gets_an_owner_reference(stage: Stage) -> None:
+def test_no_target_ever_gets_an_owner_reference(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(word, tenant) for word in ("a", "b")]
     account = stage.service_account("default", places[0])
@@ -463,7 +463,7 @@ def test_case_059_no_target_ever_gets_an_owner_reference(stage: Stage) -> None:
     assert [one["metadata"]["name"] for one in objects + records if one["metadata"].get("ownerReferences")] == []
 
 
-def test_case_061_cleanup_falls_back_to_the_service_account_that_applied_the_target(stage: Stage) -> None:
+def test_cleanup_falls_back_to_the_service_account_that_applied_the_target(stage: Stage) -> None:
     stage.manager()
     weak = stage.service_account("weak")
     target = _here(stage, "strong")
@@ -477,7 +477,7 @@ def test_case_061_cleanup_falls_back_to_the_service_account_that_applied_the_tar
     stage.gone(target)
 
 
-def test_case_062_parent_deleted_during_an_outage_is_cleaned_up_after_the_restart(stage: Stage) -> None:
+def test_parent_deleted_during_an_outage_is_cleaned_up_after_the_restart(stage: Stage) -> None:
     manager = stage.manager()
     target = _here(stage, "waiting")
     account = stage.service_account("writer")
@@ -500,7 +500,7 @@ def test_case_062_parent_deleted_during_an_outage_is_cleaned_up_after_the_restar
     stage.gone(target)
 
 
-def test_case_064_one_group_is_cleaned_up_while_the_rest_is_kept(stage: Stage) -> None:
+def test_one_group_is_cleaned_up_while_the_rest_is_kept(stage: Stage) -> None:
     stage.manager()
     kept, wrong = _here(stage, "kept"), _here(stage, "wrong")
     parent = _none(stage, "mixed", group(kept, policy=ORPHAN), group(wrong, policy=ORPHAN))

@@ -1,4 +1,4 @@
-"""Known failures of similar tools, group F: scale, watches and unbounded work."""
+"""Known failures of similar tools: scale, watches and unbounded work."""
 
 import json
 from typing import Any
@@ -28,7 +28,7 @@ def _watches(manager: RunningController) -> int:
     return manager.call(count)
 
 
-def test_case_065_status_stays_small_with_many_long_errors(stage: Stage) -> None:
+def test_status_stays_small_with_many_long_errors(stage: Stage) -> None:
     name = "x" * 900
     head = "{% for n in range(1500) %}\n---\napiVersion: v1\nkind: ConfigMap\n"
     text = head + f"metadata: {{name: bad-{{{{ n }}}}, namespace: {stage.home}}}\ndata: {{'{name}': '1'}}\n{{% endfor %}}"
@@ -52,7 +52,7 @@ def test_case_065_status_stays_small_with_many_long_errors(stage: Stage) -> None
         assert len(json.dumps(record)) < 1_000_000
 
 
-def test_case_067_a_copy_of_300_kib_needs_no_annotation(stage: Stage) -> None:
+def test_a_copy_of_300_kib_needs_no_annotation(stage: Stage) -> None:
     """All annotations of an object are limited to 256 KiB in total."""
     tenant = stage.tenant(plan=stage.mark)
     place = stage.namespace("a", tenant)
@@ -69,7 +69,7 @@ def test_case_067_a_copy_of_300_kib_needs_no_annotation(stage: Stage) -> None:
     assert writes_of_another_look(stage, manager, parent) == []
 
 
-def test_case_068_selector_that_matches_its_own_copies_does_not_copy_them_again(stage: Stage) -> None:
+def test_selector_that_matches_its_own_copies_does_not_copy_them_again(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(word, tenant) for word in ("a", "b", "c")]
     account = stage.service_account("default", places[0])
@@ -93,7 +93,7 @@ def test_case_068_selector_that_matches_its_own_copies_does_not_copy_them_again(
     assert len(target_writes(manager.since(mark))) == 2
 
 
-def test_case_068_global_copy_skips_the_namespace_of_its_source(stage: Stage) -> None:
+def test_global_copy_skips_the_namespace_of_its_source(stage: Stage) -> None:
     tenant = stage.tenant(plan=stage.mark)
     places = [stage.namespace(word, tenant) for word in ("a", "b")]
     source = stage.create(config_map("source", {"a": "1"}, places[0], labels={"share": "yes"}))
@@ -107,7 +107,7 @@ def test_case_068_global_copy_skips_the_namespace_of_its_source(stage: Stage) ->
     assert stage.read(source)["metadata"]["resourceVersion"] == source["metadata"]["resourceVersion"]
 
 
-def test_case_070_two_hundred_groups_share_their_watches(stage: Stage) -> None:
+def test_two_hundred_groups_share_their_watches(stage: Stage) -> None:
     stage.create(config_map("source", {"a": "1"}, stage.home))
     manager = stage.manager()
     before = _watches(manager)
@@ -128,8 +128,7 @@ def test_case_070_two_hundred_groups_share_their_watches(stage: Stage) -> None:
     assert _watches(manager) - before == 3
 
 
-def test_case_076_many_parents_write_their_statuses_without_conflicts(stage: Stage) -> None:
-    """The original case has 500 parents. This test uses 100."""
+def test_many_parents_write_their_statuses_without_conflicts(stage: Stage) -> None:
     manager = stage.manager()
     targets = [config_map(f"many-{number}", {"a": "1"}, stage.home) for number in range(100)]
     parents = [_none(stage, f"many-{number}", group(target)) for number, target in enumerate(targets)]
@@ -146,7 +145,7 @@ def test_case_076_many_parents_write_their_statuses_without_conflicts(stage: Sta
     assert len(statuses) <= 3 * len(parents), "one write before the targets are created, one after, one for the edit"
 
 
-def test_case_077_sources_beyond_the_watch_limit_share_a_watch(stage: Stage) -> None:
+def test_sources_beyond_the_watch_limit_share_a_watch(stage: Stage) -> None:
     sources = [stage.create(config_map(f"source-{number}", {"a": "1"}, stage.home)) for number in range(3)]
     manager = stage.manager(streams=0)
     reads = [
@@ -164,7 +163,7 @@ def test_case_077_sources_beyond_the_watch_limit_share_a_watch(stage: Stage) -> 
     stage.becomes(target, lambda live: bool(live["data"] == {"a0": "2", "a1": "2", "a2": "2"}))
 
 
-def test_case_077_conflicting_objects_beyond_the_watch_limit_are_read_at_the_resync(stage: Stage) -> None:
+def test_conflicting_objects_beyond_the_watch_limit_are_read_at_the_resync(stage: Stage) -> None:
     foreign = [stage.create(config_map(f"taken-{number}", {"a": "theirs"}, stage.home)) for number in range(3)]
     manager = stage.manager(waits=1)
     before = _watches(manager)
@@ -183,7 +182,7 @@ def test_case_077_conflicting_objects_beyond_the_watch_limit_are_read_at_the_res
     assert all(stage.read(one)["data"] == {"a": "1"} for one in foreign)
 
 
-def test_case_079_condition_over_the_cost_limit_fails_quickly_and_blocks_no_other_target(stage: Stage) -> None:
+def test_condition_over_the_cost_limit_fails_quickly_and_blocks_no_other_target(stage: Stage) -> None:
     large = {f"k{number}": "" for number in range(10_000)}
     stage.create(config_map("large", large, stage.home))
     manager = stage.manager()
@@ -205,7 +204,7 @@ def test_case_079_condition_over_the_cost_limit_fails_quickly_and_blocks_no_othe
     manager.idle()
 
 
-def test_case_080_missing_field_in_a_condition_is_an_error_and_prunes_nothing(stage: Stage) -> None:
+def test_missing_field_in_a_condition_is_an_error_and_prunes_nothing(stage: Stage) -> None:
     manager = stage.manager()
     wanted = config_map("wanted", {"a": "1"}, stage.home)
     parent = _none(stage, "missing", group(wanted, policy=OPEN))

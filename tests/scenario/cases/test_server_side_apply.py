@@ -1,4 +1,4 @@
-"""Known failures of similar tools, group A: the semantics of server-side apply."""
+"""Known failures of similar tools: the semantics of server-side apply."""
 
 import base64
 import json
@@ -33,7 +33,7 @@ def _service(stage: Stage, *ports: Manifest, **spec: Any) -> Manifest:
     return ref("v1", "Service", "web", stage.home) | {"spec": {"ports": list(ports), **spec}}
 
 
-def test_case_001_a_deployment_that_was_scaled_is_a_conflict_and_is_not_scaled_back(stage: Stage) -> None:
+def test_a_deployment_that_was_scaled_is_a_conflict_and_is_not_scaled_back(stage: Stage) -> None:
     manager = stage.manager()
     wanted = _deployment(stage, replicas=2)
     other = config_map("beside", {"a": "1"}, stage.home)
@@ -54,7 +54,7 @@ def test_case_001_a_deployment_that_was_scaled_is_a_conflict_and_is_not_scaled_b
     assert stage.read(wanted)["spec"]["replicas"] == 5
 
 
-def test_case_002_an_autoscaler_that_is_applied_again_keeps_its_metrics(stage: Stage) -> None:
+def test_an_autoscaler_that_is_applied_again_keeps_its_metrics(stage: Stage) -> None:
     manager = stage.manager()
     metrics = [
         {"type": "Resource", "resource": {"name": name, "target": {"type": "Utilization", "averageUtilization": 80}}}
@@ -88,7 +88,7 @@ PORTS = {
 }
 
 
-def test_case_004_list_item_without_its_key_is_refused_and_the_field_is_named(stage: Stage) -> None:
+def test_list_item_without_its_key_is_refused_and_the_field_is_named(stage: Stage) -> None:
     install(stage, definition(stage, version(spec={"type": "object", "properties": {"ports": PORTS}})))
     manager = stage.manager()
     parent = _none(stage, "keyless", group(widget(stage, "w", {"ports": [{"port": 80}]}, stage.home)))
@@ -122,7 +122,7 @@ def _verdict(parent: Manifest) -> tuple[Manifest, Manifest, str]:
     return conditions["Ready"], conditions["Stalled"], target["status"]["reason"]
 
 
-def test_case_004_list_item_with_a_defaulted_key_is_applied_once(stage: Stage) -> None:
+def test_list_item_with_a_defaulted_key_is_applied_once(stage: Stage) -> None:
     manager = stage.manager()
     parent = _none(stage, "defaulted", group(_service(stage, {"port": 80})))
     stage.ready(parent)
@@ -132,7 +132,7 @@ def test_case_004_list_item_with_a_defaulted_key_is_applied_once(stage: Stage) -
     assert writes_of_another_look(stage, manager, parent) == []
 
 
-def test_case_005_port_key_changed_by_another_field_manager_is_reported_without_a_loop(stage: Stage) -> None:
+def test_port_key_changed_by_another_field_manager_is_reported_without_a_loop(stage: Stage) -> None:
     manager = stage.manager()
     wanted = _service(stage, {"name": "dns", "port": 53, "protocol": "TCP"})
     parent = _none(stage, "dns", group(wanted, policy=OPEN))
@@ -157,7 +157,7 @@ REQUIRED = {
 }
 
 
-def test_case_007_release_keeps_required_fields_and_removes_the_ownership_metadata(stage: Stage) -> None:
+def test_release_keeps_required_fields_and_removes_the_ownership_metadata(stage: Stage) -> None:
     install(stage, definition(stage, version(spec=REQUIRED)))
     stage.create(widget(stage, "w", {"a": "theirs", "b": "theirs"}, stage.home))
     manager = stage.manager()
@@ -173,7 +173,7 @@ def test_case_007_release_keeps_required_fields_and_removes_the_ownership_metada
     manager.idle()
 
 
-def test_case_007_template_that_drops_a_required_field_is_reported_once(stage: Stage) -> None:
+def test_template_that_drops_a_required_field_is_reported_once(stage: Stage) -> None:
     install(stage, definition(stage, version(spec=REQUIRED)))
     watchable(stage)
     stage.create(widget(stage, "w", {"a": "theirs"}, stage.home))
@@ -191,7 +191,7 @@ def test_case_007_template_that_drops_a_required_field_is_reported_once(stage: S
     assert stage.read(widget(stage, "w", {}, stage.home))["spec"] == {"a": "ours", "b": "ours"}
 
 
-def test_case_008_object_applied_in_a_removed_version_is_updated_and_deleted(stage: Stage) -> None:
+def test_object_applied_in_a_removed_version_is_updated_and_deleted(stage: Stage) -> None:
     both = definition(stage, version("v1alpha1", storage=False), version("v1"))
     made = install(stage, both)
     stage.manager()
@@ -209,7 +209,7 @@ def test_case_008_object_applied_in_a_removed_version_is_updated_and_deleted(sta
     stage.gone(before)
 
 
-def test_case_008_parent_can_be_deleted_although_the_recorded_version_is_removed(stage: Stage) -> None:
+def test_parent_can_be_deleted_although_the_recorded_version_is_removed(stage: Stage) -> None:
     made = install(stage, definition(stage, version("v1alpha1", storage=False), version("v1")))
     stage.manager()
     parent = _none(stage, "versions", group(widget(stage, "w", {"a": "1"}, stage.home, version="v1alpha1")))
@@ -223,7 +223,7 @@ def test_case_008_parent_can_be_deleted_although_the_recorded_version_is_removed
 
 # The embedded cluster calls no conversion webhooks. Its versions of a kind differ only in name.
 @pytest.mark.parametrize("server", [REAL], indirect=True)
-def test_case_010_failed_conversion_is_reported_and_retried(stage: Stage) -> None:
+def test_failed_conversion_is_reported_and_retried(stage: Stage) -> None:
     broken = {
         "strategy": "Webhook",
         "webhook": {"clientConfig": {"url": "https://127.0.0.1:1/convert"}, "conversionReviewVersions": ["v1"]},
@@ -245,7 +245,7 @@ def test_case_010_failed_conversion_is_reported_and_retried(stage: Stage) -> Non
     assert stage.read(wanted)["spec"] == {"a": "1"}
 
 
-def test_case_011_empty_annotations_map_causes_no_repeated_writes(stage: Stage) -> None:
+def test_empty_annotations_map_causes_no_repeated_writes(stage: Stage) -> None:
     manager = stage.manager()
     wanted = config_map("empty", {"a": "1"}, stage.home, annotations={}, labels={})
     parent = _none(stage, "empty", group(wanted))
@@ -258,7 +258,7 @@ def test_case_011_empty_annotations_map_causes_no_repeated_writes(stage: Stage) 
     assert stage.read(wanted)["metadata"]["resourceVersion"] == before
 
 
-def test_case_013_crd_target_is_written_once(stage: Stage) -> None:
+def test_crd_target_is_written_once(stage: Stage) -> None:
     """The server reorders a CRD and adds defaults to it."""
     manager = stage.manager()
     wanted = definition(stage, version(spec={"type": "object", "properties": {"ports": PORTS}}))
@@ -276,7 +276,7 @@ def test_case_013_crd_target_is_written_once(stage: Stage) -> None:
     stage.gone(wanted)
 
 
-def test_case_014_an_explicit_null_is_no_change(stage: Stage) -> None:
+def test_an_explicit_null_is_no_change(stage: Stage) -> None:
     manager = stage.manager()
     wanted = _service(stage, {"port": 80}, selector=None)
     metadata = f"{{name: null-selector, namespace: {stage.home}}}"
@@ -294,7 +294,7 @@ _MEMORIES = "3072Mi 3Gi 1024Ki 1Mi 1000M 1G 1e9 1048576 0.5Gi 512Mi 1024Mi 12897
 QUANTITIES = list(zip(_CPUS.split(), _MEMORIES.split(), strict=True))
 
 
-def test_case_016_quantities_in_any_spelling_are_applied_once(stage: Stage) -> None:
+def test_quantities_in_any_spelling_are_applied_once(stage: Stage) -> None:
     manager = stage.manager()
     containers = [
         {"name": f"c{number}", "image": "x", "resources": {"requests": {"cpu": cpu, "memory": memory}}}
@@ -312,7 +312,7 @@ def test_case_016_quantities_in_any_spelling_are_applied_once(stage: Stage) -> N
     assert (after["generation"], after["resourceVersion"]) == (1, live["metadata"]["resourceVersion"])
 
 
-def test_case_017_empty_label_value_is_stored_and_applied_once(stage: Stage) -> None:
+def test_empty_label_value_is_stored_and_applied_once(stage: Stage) -> None:
     manager = stage.manager()
     wanted = config_map("labelled", {"a": ""}, stage.home, labels={"team": "{{ '' }}", "other": ""})
     parent = _none(stage, "labelled", group(wanted))
@@ -325,7 +325,7 @@ def test_case_017_empty_label_value_is_stored_and_applied_once(stage: Stage) -> 
     assert writes_of_another_look(stage, manager, parent) == []
 
 
-def test_case_019_typed_secret_is_sent_unchanged_and_its_data_is_never_shown(stage: Stage) -> None:
+def test_typed_secret_is_sent_unchanged_and_its_data_is_never_shown(stage: Stage) -> None:
     manager = stage.manager()
     password = "correct-horse-battery"
     auths = {"registry.test": {"username": "solar", "password": password}}

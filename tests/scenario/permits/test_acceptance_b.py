@@ -30,7 +30,7 @@ def offered(permits: Permits, **approvals: Any) -> Manifest:
     return permits.template(impersonation={"name": clerk(permits).name}, approvals=approvals)
 
 
-# 7: manual approval.
+# Manual approval.
 
 
 def test_manual_approval_records_the_authenticated_reviewer_and_the_comment(permits: Permits) -> None:
@@ -82,7 +82,7 @@ def test_neither_the_requester_nor_an_outsider_can_review(permits: Permits) -> N
     assert permits.stage.read(permit)["status"]["phase"] == "Requested"
 
 
-# 8: automatic approval.
+# Automatic approval.
 
 
 @pytest.mark.e2e
@@ -137,7 +137,7 @@ def _binding(name: str) -> Manifest:
     }
 
 
-# 9: the requester.
+# The requester.
 
 
 @pytest.mark.e2e
@@ -179,7 +179,7 @@ def test_service_account_is_recorded_as_the_requester(permits: Permits) -> None:
     assert f"system:serviceaccounts:{permits.home}" in requester["groups"]
 
 
-# 10: the approvers.
+# The approvers.
 
 
 @pytest.mark.e2e
@@ -253,7 +253,7 @@ def test_nothing_is_created_before_the_last_required_approval(permits: Permits) 
     assert steps(active)[2:4] == [("Requested", "ApprovalRecorded"), ("Approved", "ApprovedByUser")]
 
 
-# 11: the namespaces.
+# The namespaces.
 
 
 @pytest.mark.e2e
@@ -288,7 +288,7 @@ def test_permit_for_a_missing_template_is_refused(permits: Permits, kind: str) -
     assert f"spec.template: template {permits.stage.name('missing')} not found: there is no such {kind}" in message
 
 
-# 12: the parameters.
+# The parameters.
 
 
 def _user(permits: Permits) -> Manifest:

@@ -9,7 +9,7 @@ from tests.support.api import Manifest, ref
 from tests.support.permits import Permits, config_map
 from tests.support.policies import refused
 
-# 13: existing objects.
+# Existing objects.
 
 
 def test_expiry_removes_only_the_merged_fields_from_an_adopted_object(permits: Permits) -> None:
@@ -37,7 +37,7 @@ def test_expiry_removes_only_the_merged_fields_from_an_adopted_object(permits: P
     }
 
 
-# 14: context.
+# Context.
 
 
 @pytest.mark.e2e
@@ -54,7 +54,7 @@ def test_a_parameter_chooses_the_context(permits: Permits) -> None:
     assert stage.read(target(permits))["data"] == {"code": "b"}
 
 
-# 15 and 16: status writes by a reviewer.
+# Status writes by a reviewer.
 
 
 @pytest.mark.e2e
@@ -99,7 +99,7 @@ def test_unapproved_permit_cannot_be_activated(permits: Permits) -> None:
     permits.stage.api.get(target(permits)).expect(404)
 
 
-# 17: deletion.
+# Deletion.
 
 
 @pytest.mark.e2e
@@ -178,7 +178,7 @@ def test_no_permit_blocks_the_deletion_of_its_namespace(permits: Permits) -> Non
     stage.gone(namespace, timeout=60)
 
 
-# 18: render failures.
+# Render failures.
 
 
 @pytest.mark.e2e

@@ -23,7 +23,7 @@ def account_of(permit: Manifest) -> tuple[str, str]:
     return account["namespace"], account["name"]
 
 
-# 19: the ServiceAccount.
+# The ServiceAccount.
 
 
 def test_service_account_of_the_template_is_impersonated(permits: Permits) -> None:
@@ -65,7 +65,7 @@ def test_controller_never_falls_back_to_its_own_permissions(permits: Permits) ->
     assert "--default-service-account" in message
 
 
-# 20 and 21: missing permissions.
+# Missing permissions.
 
 
 @pytest.mark.e2e
@@ -131,7 +131,7 @@ def test_failed_target_rolls_back_the_other_targets(permits: Permits) -> None:
         stage.read(target(permits, name))
 
 
-# 22: templates in other namespaces.
+# Templates in other namespaces.
 
 
 @pytest.mark.e2e
@@ -151,7 +151,7 @@ def test_a_local_template_of_another_namespace_cannot_be_named(permits: Permits)
         permits.as_(permits.alice).create(permit).expect(422)
 
 
-# 23: conditions.
+# Conditions.
 
 
 @pytest.mark.e2e
@@ -191,7 +191,7 @@ def test_a_condition_that_cannot_be_evaluated_fails_the_preflight(permits: Permi
     assert "hidden" not in json.dumps(failed)
 
 
-# 24: ownership labels.
+# Ownership labels.
 
 
 @pytest.mark.e2e

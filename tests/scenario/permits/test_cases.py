@@ -1,4 +1,4 @@
-"""Known failures of other temporary access systems, by case number: approval and expiry."""
+"""Known failures of other temporary access systems: approval and expiry."""
 
 import threading
 from datetime import UTC, datetime, timedelta
@@ -28,7 +28,7 @@ def types(permit: Manifest) -> list[str]:
     return [each["type"] for each in permit["status"]["transitions"]]
 
 
-# 82 and 83: time.
+# Time.
 
 
 def test_access_ends_after_a_controller_restart_in_any_phase(permits: Permits) -> None:
@@ -98,7 +98,7 @@ def test_approval_after_the_deadline_is_refused(permits: Permits) -> None:
         assert "Active" not in types(permits.stage.read(asked))
 
 
-# 85, 86 and 91: approvers.
+# Approvers.
 
 
 def test_member_of_the_approver_group_cannot_approve_her_own_permit(permits: Permits) -> None:
@@ -190,7 +190,7 @@ def test_two_teams_must_both_agree(permits: Permits) -> None:
     permits.reaches(asked, "Active")
 
 
-# 88 and 89: start times and the audit trail.
+# Start times and the audit trail.
 
 
 def test_start_time_in_the_past_is_refused(permits: Permits) -> None:
@@ -247,7 +247,7 @@ def test_ending_a_permit_keeps_its_audit_trail(permits: Permits) -> None:
         assert verify.check(after, public_keys(permits)) == []
 
 
-# 92 and 94: targets and granted permissions.
+# Targets and granted permissions.
 
 
 def test_deleted_target_is_recreated_and_deleted_at_expiry(permits: Permits) -> None:
@@ -306,7 +306,7 @@ def test_permission_to_create_tokens_counts_as_all_permissions(permits: Permits)
     permits.patch(asked, phase="Approved").expect(422)
 
 
-# 95: concurrent transitions.
+# Concurrent transitions.
 
 
 def test_only_one_of_a_concurrent_expiry_and_denial_is_written(permits: Permits) -> None:

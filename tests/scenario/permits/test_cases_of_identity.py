@@ -1,4 +1,4 @@
-"""Known failures of other temporary access systems, by case number: identities and permissions."""
+"""Known failures of other temporary access systems: identities and permissions."""
 
 import json
 from pathlib import Path
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.soak
 TEXT: Manifest = {"type": "object", "properties": {"text": {"type": "string"}}}
 
 
-# 98: other namespaces.
+# Other namespaces.
 
 
 @pytest.mark.parametrize("field", ["context", "parameter", "group context", "target"])
@@ -64,7 +64,7 @@ def test_global_template_reads_with_the_permissions_of_its_service_account(permi
     assert f"{least.namespace}/{least.name} cannot get" in stuck(permits, permit, "TemplateContextFailed")
 
 
-# 100 and 106: similar names.
+# Similar names.
 
 
 def test_service_accounts_with_one_name_in_two_namespaces_are_distinct(permits: Permits) -> None:
@@ -120,7 +120,7 @@ def test_group_name_must_match_exactly(permits: Permits, named: str, has: str) -
     permits.patch(asked, groups=(has, named), phase="Approved").expect(200)
 
 
-# 104: privilege escalation.
+# Privilege escalation.
 
 
 def test_service_account_without_escalate_cannot_grant_permissions_that_it_lacks(permits: Permits) -> None:
@@ -157,7 +157,7 @@ def rights(plural: str) -> Manifest:
     return {"targets": [role, bound]}
 
 
-# 107: permissions that have no effect.
+# Permissions that have no effect.
 
 
 def test_controller_that_cannot_impersonate_reports_it_and_exits(permits: Permits, tmp_path: Path) -> None:

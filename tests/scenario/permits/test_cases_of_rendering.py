@@ -1,4 +1,4 @@
-"""Known failures of other temporary access systems, by case number: rendering."""
+"""Known failures of other temporary access systems: rendering."""
 
 import json
 
@@ -15,7 +15,7 @@ pytestmark = pytest.mark.soak
 TEXT: Manifest = {"type": "object", "properties": {"text": {"type": "string"}}}
 
 
-# 97: cluster-scoped kinds.
+# Cluster-scoped kinds.
 
 
 def test_local_template_cannot_create_any_cluster_scoped_kind(permits: Permits) -> None:
@@ -72,7 +72,7 @@ def test_cluster_scoped_target_is_refused_in_a_list_or_a_text_template(permits: 
     assert not [each for each in made if each["metadata"]["name"].startswith("crafty")]
 
 
-# 101: injection through values.
+# Injection through values.
 
 CRAFTY = [
     "x\n---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: crafty}",
