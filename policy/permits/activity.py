@@ -92,6 +92,12 @@ def direct_link(granted: Granted, event: AuditEvent) -> str:
     return ""
 
 
+def belongs_to_another(granted: Granted, others: Iterable[Granted], event: AuditEvent) -> bool:
+    """Whether a use after the end was made under another permit, which has a binding of the same name."""
+    active = (each for each in others if each.start <= event.received and not each.is_over(event.received))
+    return granted.is_over(event.received) and any(direct_link(each, event) == event.binding for each in active)
+
+
 def _subjects(user: User) -> set[str]:
     return {subject({"kind": "User", "name": user.name}, ""), *(f"Group/{group}" for group in user.groups)}
 

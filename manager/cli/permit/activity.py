@@ -53,10 +53,9 @@ def activity(access: Access, permit: str, logs: tuple[str, ...], name: str, outp
     if name and not is_file(permit):
         raise click.UsageError(f"--name selects a permit in a file, but {permit} is no file: correct the path, or remove --name")
     found = _exported(permit, access.namespace, name) if is_file(permit) else in_loop(_fetch(access, permit))
-    granted = access_of(found)
     log = AuditLog(logs)
-    with collect(granted, log.read()) as collected:
-        print_report(found, granted, log, collected, output)
+    with collect([access_of(found)], log.read()) as (collected,):
+        print_report(found, log, collected, output)
     return DONE
 
 

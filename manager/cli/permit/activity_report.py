@@ -20,34 +20,75 @@ _MAX_WIDTH = 64  # a longer cell is printed in full, but does not widen its colu
 _MAX_GAPS = 10
 
 
-def print_report(permit: Manifest, granted: Granted, log: AuditLog, activity: Activity, output: str) -> None:
+def print_report(permit: Manifest, log: AuditLog, activity: Activity, output: str) -> None:
     """Print the requests on standard output, and the warnings on standard error."""
-    gaps = list(islice(coverage_gaps(granted, activity.spans()), _MAX_GAPS))
-    warnings = list(_warnings(granted, log, activity, gaps))
-    first, last = map(format_time, activity.period())
-    start = format_time(granted.start)
-    end = format_time(granted.end) if granted.end else None
     if output == "json":
-        identity = {field: permit["metadata"].get(field) for field in ("namespace", "name", "uid")}
-        read = {"events": log.events, "unreadableLines": log.unreadable, "coversPermit": not gaps and not log.damaged}
-        summary = {"permit": identity | {"from": start, "until": end}, "log": {"from": first, "until": last} | read}
-        _print_json(summary | {"warnings": warnings}, activity)
+        _print_json(_summary(permit, log, activity), activity)
     else:
-        say(f"ResourcePermit {place_of(permit)}: from {start} " + (f"to {end}" if end else "without an end"))
-        say(f"Audit log: from {first} to {last}, events: {log.events}")
+        say(_title(permit, activity.granted))
+        say(_log_title(log, activity))
         _print_table(activity)
-    for warning in warnings:
+    for warning in chain(_permit_warnings(activity), _log_warnings(log)):
         say_warning(warning)
 
 
-def _warnings(granted: Granted, log: AuditLog, activity: Activity, gaps: Sequence[str]) -> Iterator[str]:
-    for gap in gaps:
-        yield f"the audit log does not cover the permit's time: {gap}: add the missing files with --audit-log"
+def print_reports(found: Sequence[tuple[Manifest, Activity]], log: AuditLog, notes: Sequence[str], output: str) -> None:
+    """Print one section for each permit. `notes` say which permits may be missing."""
+    if output == "json":
+        click.echo(as_json({"notes": notes}).removesuffix("}") + ', "permits": [')
+        for index, (permit, activity) in enumerate(found):
+            click.echo("," if index else "", nl=False)
+            _print_json(_summary(permit, log, activity), activity)
+        click.echo("]}")
+    else:
+        say(_log_title(log, found[0][1]) if found else "No matching permit has granted access.")
+        for permit, activity in found:
+            click.echo(plain(_title(permit, activity.granted)))
+            _print_table(activity)
+            click.echo()
+    for permit, activity in found:
+        for warning in _permit_warnings(activity):
+            say_warning(f"ResourcePermit {place_of(permit)}: {warning}")
+    for warning in _log_warnings(log):
+        say_warning(warning)
+    for note in notes:
+        say(note)
+
+
+def _title(permit: Manifest, granted: Granted) -> str:
+    end = f"to {format_time(granted.end)}" if granted.end else "without an end"
+    return f"ResourcePermit {place_of(permit)}: from {format_time(granted.start)} {end}"
+
+
+def _log_title(log: AuditLog, activity: Activity) -> str:
+    first, last = map(format_time, activity.period())
+    return f"Audit log: from {first} to {last}, events: {log.events}"
+
+
+def _summary(permit: Manifest, log: AuditLog, activity: Activity) -> Manifest:
+    granted = activity.granted
+    first, last = map(format_time, activity.period())
+    identity = {field: permit["metadata"].get(field) for field in ("namespace", "name", "uid")}
+    covers = not any(coverage_gaps(granted, activity.spans())) and not log.damaged
+    return {
+        "permit": identity | {"from": format_time(granted.start), "until": format_time(granted.end) if granted.end else None},
+        "log": {"from": first, "until": last, "events": log.events, "unreadableLines": log.unreadable, "coversPermit": covers},
+        "warnings": [*_permit_warnings(activity), *_log_warnings(log)],
+    }
+
+
+def _log_warnings(log: AuditLog) -> Iterator[str]:
     yield from sorted(log.limits)
     for damage in log.damaged:
         yield f"{damage}, and was read only in part: copy it again"
     if log.unreadable:
         yield f"unreadable lines: {log.unreadable}; the first is {log.first_unreadable}"
+
+
+def _permit_warnings(activity: Activity) -> Iterator[str]:
+    granted = activity.granted
+    for gap in islice(coverage_gaps(granted, activity.spans()), _MAX_GAPS):
+        yield f"the audit log does not cover the permit's time: {gap}: add the missing files with --audit-log"
     if not granted.bindings and not granted.grants:
         yield "the permit grants no RBAC permissions, so the audit log links no request to it"
     own = {binding for binding, _ in granted.bindings}

@@ -180,7 +180,7 @@ def test_requests_are_not_kept_in_memory() -> None:
     size = Path("log").write_bytes(lines(*(event(auditID=f"{each:04000}", issues=f"JTI={each}") for each in range(1000))))
     tracemalloc.start()
     try:
-        with collect(access_of(exported()), AuditLog(["log"]).read()) as activity:
+        with collect([access_of(exported())], AuditLog(["log"]).read()) as (activity,):
             assert sum(1 for _ in activity.requests()) == 1000
         assert tracemalloc.get_traced_memory()[1] < size / 4
     finally:
