@@ -16,7 +16,7 @@ LONGEST_ENTRY = 16 * 1024 * 1024
 _LOOKAHEAD = 16 * 1024  # the longest text that a pattern must see
 _BOM = "\ufeff"
 _BLANKS = re.compile(r"[\s\ufeff]+")
-_YAML_START = re.compile(r"---\n|insertId: ")
+_YAML_START = re.compile(r"(?:#.*\n+)*(?:---\n|insertId: )")
 _CSV_HEADER = re.compile(rf'(?:[^{{\n]*[,;\t])?"?(?:AuditId|{"|".join(MESSAGES)})"?[,;\t\n]')
 _BETWEEN_VALUES = re.compile(
     r"""
@@ -148,7 +148,7 @@ def _json_value(text: _Text) -> object:
 
 
 def _yaml_documents(text: _Text) -> Iterator[Entry]:
-    end = re.compile(r"\n(?=\ufeff?---\n)")
+    end = re.compile(r"\n(?=\ufeff|---\n)")
     while text.has(1):
         line = text.line
         try:

@@ -33,7 +33,7 @@ def text_of(path: str) -> Iterator[str]:
         source = sys.stdin.buffer if path == STANDARD_INPUT else stack.enter_context(Path(path).open("rb"))
         buffered = BufferedReader(cast("RawIOBase", source))
         stack.callback(buffered.detach)
-        stream: BufferedReader | gzip.GzipFile = buffered
+        stream: BufferedReader[RawIOBase] | gzip.GzipFile = buffered
         for _ in range(_GZIP_LAYERS):
             if stream.peek(1).startswith(_GZIP_START):
                 stream = stack.enter_context(gzip.GzipFile(fileobj=stream, mode="rb"))

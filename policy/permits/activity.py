@@ -4,7 +4,6 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from enum import StrEnum
-from http import HTTPStatus
 from itertools import chain, pairwise
 
 from apis.copyhold.permitstatus import Phase
@@ -19,6 +18,7 @@ SILENCE = timedelta(minutes=10)
 
 BY_SUBJECT = "subject of the permit"
 
+_FORBIDDEN = 403
 _WRITES = frozenset({"create", "update", "patch", "delete", "deletecollection"})
 _READS = frozenset({"get", "list", "watch"})
 _CONNECTIONS = frozenset({"exec", "attach", "portforward", "proxy", "ephemeralcontainers"})
@@ -84,7 +84,7 @@ def direct_link(granted: Granted, event: AuditEvent) -> str:
     if any(each in acting and via.endswith(f" through {event.binding}") for via, each in granted.grants):
         return event.binding
     holders = {each for _, each in granted.bindings | granted.grants}
-    if event.code == HTTPStatus.FORBIDDEN and acting & holders:
+    if event.code == _FORBIDDEN and acting & holders:
         return BY_SUBJECT
     # The log does not name the binding that allowed an impersonation.
     if event.impersonated.name and _subjects(event.user) & holders:
@@ -108,7 +108,7 @@ def flags_of(granted: Granted, event: AuditEvent) -> list[Flag]:
     is_review = event.resource.partition(".")[2] in _REVIEW_GROUPS
     applies = {
         Flag.AFTER_END: granted.is_over(event.logged),
-        Flag.REFUSED: event.code == HTTPStatus.FORBIDDEN,
+        Flag.REFUSED: event.code == _FORBIDDEN,
         Flag.IMPERSONATION: bool(event.impersonated.name),
         Flag.EXEC: connects,
         Flag.SECRET_READ: event.resource == "secrets" and event.verb in _READS,

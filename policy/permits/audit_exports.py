@@ -3,6 +3,7 @@
 import json
 from collections.abc import Iterator
 from enum import StrEnum
+from typing import Any
 
 from apis.meta import Manifest
 from policy.permits.audit_event import AuditEvent, field_of, parse_event
@@ -47,7 +48,7 @@ def events_in(entry: object) -> Iterator[AuditEvent | Limit | None]:
             case str():
                 yield from events_in(json.loads(entry))
             case [{"field": _}, *_]:  # a row of CloudWatch Logs Insights
-                yield from events_in({cell["field"]: cell["value"] for cell in entry})
+                yield from events_in(_columns(entry))
             case list():
                 for item in entry:
                     yield from events_in(item)
@@ -58,6 +59,10 @@ def events_in(entry: object) -> Iterator[AuditEvent | Limit | None]:
                 yield None
     except (ValueError, KeyError, TypeError, RecursionError):
         yield None
+
+
+def _columns(cells: Any) -> Manifest:
+    return {cell["field"]: cell["value"] for cell in cells}
 
 
 def _limits(entry: Manifest) -> Iterator[Limit]:

@@ -1,7 +1,5 @@
 """Converts an entry of GKE's Cloud Audit Logs to the fields of an audit Event."""
 
-from http import HTTPStatus
-
 from apis.meta import Manifest
 from policy.permits.audit_event import field_of
 
@@ -26,7 +24,7 @@ def event_of_gke(entry: Manifest) -> Manifest:
         "verb": verb,
         "requestURI": "/" + path.removeprefix("/"),
         "objectRef": None if method == "io.k8s" else _object(path),
-        "responseStatus": {"code": HTTPStatus.CREATED.value if (verb, code) == ("create", HTTPStatus.OK) else code},
+        "responseStatus": {"code": 201 if (verb, code) == ("create", 200) else code},
         "annotations": entry.get("labels"),
     }
 

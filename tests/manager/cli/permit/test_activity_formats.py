@@ -98,6 +98,7 @@ FORMS: dict[str, Callable[[list[Manifest]], str]] = {
     "firehose": firehose,
     "gcloud-json": lambda events: pretty(list(map(gke, events))),
     "gcloud-yaml": lambda events: yaml.safe_dump_all(map(gke, events), explicit_start=True),
+    "commented-yaml": lambda events: "# March\n" + yaml.safe_dump_all(map(gke, events), explicit_start=True),
     "azure-table": lambda events: pretty(list(map(row, events))),
     "azure-diagnostics": lambda events: compact([{"log_s": compact(each)} for each in events]),
     "azure-rest": table,
