@@ -8,14 +8,14 @@ import click
 
 from apis.problems import Gone
 from manager.cli.common import FILE, in_loop
-from manager.cli.permit.options import DONE, Access, Named, permit_command
+from manager.cli.permit.options import DONE, Access, Named, everywhere_option, permit_command
 
 if TYPE_CHECKING:
     from apis.meta import Manifest
 
 
 @click.command(cls=Named)
-@click.argument("permit", type=FILE, metavar="NAME|FILE")
+@click.argument("permit", type=FILE, required=False, metavar="[NAME|FILE]")
 @click.option(
     "--audit-log",
     "logs",
@@ -26,14 +26,24 @@ if TYPE_CHECKING:
     help="The audit log, or its export from EKS, GKE or AKS: a file, a folder, or - for standard input. Can be repeated.",
 )
 @click.option("--name", default="", metavar="NAME", help="The permit to use, if FILE contains several.")
+@everywhere_option
+@click.option("--user", "holder", default="", metavar="USER", help="Only access that this user requested or received.")
+@click.option("--approver", default="", metavar="USER", help="Only access that this user approved.")
+@click.option("--template", default="", metavar="NAME", help="Only permits of this template.")
+@click.option("--since", default="", metavar="TIME", help="The start of the period: a date, RFC 3339, or an age such as 30d.")
+@click.option("--until", default="", metavar="TIME", help="The end of the period. A date includes its whole day, in UTC.")
 @click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True, help="The output format.")
 @permit_command
-def activity(access: Access, permit: str, logs: tuple[str, ...], name: str, output: str) -> int:
+def activity(
+    access: Access, /, permit: str | None, logs: tuple[str, ...], name: str, output: str, *, everywhere: bool, **filters: str
+) -> int:
     """List the requests that were made under a permit.
 
     Refused requests, writes, reads of Secrets, exec, impersonation and uses after the end come first. The list includes the uses
     of tokens and bindings that were created under the permit. The audit log needs the level Metadata or higher. A warning says
     if it does not cover the permit's time, or has unreadable entries.
+
+    Without NAME, it covers the permits that `report` lists with the same flags. For several permits of FILE, add -A or a filter.
 
     FILE is the output of `export`, and needs no cluster. An argument that contains a slash or names an existing file is read as
     a file.
@@ -41,19 +51,25 @@ def activity(access: Access, permit: str, logs: tuple[str, ...], name: str, outp
     \b
     Examples:
       copyhold permit activity incident-7 -n shop --audit-log audit.log
+      copyhold permit activity -n shop --since 30d --audit-log audit/
       copyhold permit activity ./archive.jsonl --name incident-7 --audit-log audit.log.gz -o json
     """
     from manager.cli.permit.activity_report import print_report
+    from manager.cli.permit.activity_review import review
     from manager.permit_client.activity import access_of, collect
     from manager.permit_client.audit_log import AuditLog
     from manager.permit_client.export import STANDARD_INPUT, is_file
 
     if (permit, *logs).count(STANDARD_INPUT) > 1:
         raise click.UsageError("standard input can be read only once: replace one - with a file")
+    log = AuditLog(logs)
+    if permit is None or everywhere or any(filters.values()):
+        if name or (permit is not None and not is_file(permit)):
+            raise click.UsageError("NAME and FILE --name select one permit: remove the name, or use one of them without filters")
+        return review(access, permit, filters, log, output, everywhere=everywhere)
     if name and not is_file(permit):
         raise click.UsageError(f"--name selects a permit in a file, but {permit} is no file: correct the path, or remove --name")
     found = _exported(permit, access.namespace, name) if is_file(permit) else in_loop(_fetch(access, permit))
-    log = AuditLog(logs)
     with collect([access_of(found)], log.read()) as (collected,):
         print_report(found, log, collected, output)
     return DONE
@@ -77,6 +93,6 @@ def _exported(path: str, namespace: str, name: str) -> Manifest:
         raise Gone(f"{path} contains no such ResourcePermit: pass a file from `permit export`, and check --name and --namespace")
     count = len({str(each["metadata"].get("uid")) for each in found})
     if count > 1:
-        remedy = "select one with --name and --namespace, or pass only its line"
+        remedy = "select one with --name and --namespace, or several with -A or --since"
         raise click.UsageError(f"{path} contains {count} matching ResourcePermits: {remedy}")
     return max(found, key=lambda each: len(transitions_of(each)))

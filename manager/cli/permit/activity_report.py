@@ -35,7 +35,7 @@ def print_report(permit: Manifest, log: AuditLog, activity: Activity, output: st
 def print_reports(found: Sequence[tuple[Manifest, Activity]], log: AuditLog, notes: Sequence[str], output: str) -> None:
     """Print one section for each permit. `notes` say which permits may be missing."""
     if output == "json":
-        click.echo(as_json({"notes": notes}).removesuffix("}") + ', "permits": [')
+        click.echo(as_json({"notes": notes}, indent=2).removesuffix("\n}") + ',\n  "permits": [')
         for index, (permit, activity) in enumerate(found):
             click.echo("," if index else "", nl=False)
             _print_json(_summary(permit, log, activity), activity)

@@ -23,6 +23,7 @@ from tests.compatibility.folder import run_permit
 from tests.compatibility.record_data import NAMESPACE, is_ready, permit, reaches
 from tests.compatibility.recordings import HERE
 from tests.manager.cli.permit.test_activity import event, exported, lines
+from tests.manager.cli.permit.test_activity_review import ended_permit
 from tests.support.api import Api, eventually, ref
 from tests.support.receiver import Receiver
 from tests.support.stage import VERSION, config_map
@@ -117,7 +118,9 @@ def _of_activity() -> set[str]:
     with TemporaryDirectory() as folder:
         (export := Path(folder, "permit.json")).write_bytes(lines(exported()))
         (log := Path(folder, "audit.log")).write_bytes(lines(event(verb="create", issues="a"), event(25, token="a")))
-        return _printed("permit activity -o json", str(export), f"--audit-log={log}")
+        (archive := Path(folder, "archive.json")).write_bytes(lines(ended_permit("incident", "shop", 10)))
+        several = _printed("permit activity -A -o json", str(archive), f"--audit-log={log}")
+        return several | _printed("permit activity -o json", str(export), f"--audit-log={log}")
 
 
 def json_keys() -> set[str]:

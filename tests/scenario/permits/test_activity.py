@@ -103,3 +103,5 @@ def test_the_audit_log_shows_what_was_done_under_a_permit(permits: Permits, audi
         return True
 
     eventually(is_complete)
+    (reviewed,) = json.loads(run("activity", "-n", home, "--since", "30d", *options))["permits"]
+    assert reviewed["requests"] == json.loads(run("activity", name, *options))["requests"]
