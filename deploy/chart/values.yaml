@@ -155,6 +155,9 @@ permits:
     requester: [edit]
     reviewer: []
     templateAuthor: [admin]
+  # Extends the ClusterRole copyhold-incident, also for active permits: metrics (kubectl top pod), events (events.k8s.io),
+  # debug (kubectl debug).
+  incidentOptions: []
 
 # Sends notifications about permits to webhooks. See docs/guides/notifications.md.
 notifications:

@@ -126,11 +126,13 @@ rules:
 ---
 # For permit templates: the built-in role edit without ServiceAccount tokens, impersonation and Copyhold's own kinds. It has no
 # Secrets, because RBAC cannot tell a token Secret from another one. A Pod can still use the namespace's Secrets and
-# ServiceAccounts: see docs/security.md. The role aggregates nothing, so installing an operator does not widen a permit.
+# ServiceAccounts: see docs/security.md. Bind copyhold-incident, which includes these rules.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: copyhold-incident
+  name: copyhold-incident-base
+  labels:
+    rbac.copyhold.dev/aggregate-to-incident: "true"
 rules:
 - apiGroups: [""]
   resources: [configmaps, persistentvolumeclaims, pods, replicationcontrollers, replicationcontrollers/scale, services]
@@ -168,3 +170,45 @@ rules:
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+---
+# To extend this role, add the label below to a ClusterRole. That also widens the active permits that bind it. The role
+# does not select the labels of `edit`, so installing an operator widens no permit.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: copyhold-incident
+aggregationRule:
+  clusterRoleSelectors:
+  - matchLabels:
+      rbac.copyhold.dev/aggregate-to-incident: "true"
+# Kubernetes fills `rules`. Do not set the field, not even to []: each upgrade would clear it, or fail with a conflict.
+---
+# An option for copyhold-incident: `kubectl top pod`.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: copyhold-incident-metrics
+rules:
+- apiGroups: [metrics.k8s.io]
+  resources: [pods]
+  verbs: [get, list, watch]
+---
+# An option for copyhold-incident: reading Events through their newer API group.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: copyhold-incident-events
+rules:
+- apiGroups: [events.k8s.io]
+  resources: [events]
+  verbs: [get, list, watch]
+---
+# An option for copyhold-incident: `kubectl debug` in a running Pod. The built-in role edit does not allow that.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: copyhold-incident-debug
+rules:
+- apiGroups: [""]
+  resources: [pods/ephemeralcontainers]
+  verbs: [get, update, patch]

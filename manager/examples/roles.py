@@ -6,14 +6,27 @@ from pathlib import Path
 import yaml
 
 from apis.meta import Manifest
+from policy.permits.roles import Role
 
 SHIPPED = Path(__file__).with_name("roles-users.yaml")
 
 
 def user_roles() -> tuple[Manifest, ...]:
     """The shipped ClusterRoles. They have no aggregation labels, so `edit` and `admin` do not change."""
-    roles = yaml.load_all(SHIPPED.read_text(encoding="utf-8"), yaml.CSafeLoader)
-    return tuple(role | {"metadata": {"name": role["metadata"]["name"]}} for role in roles)
+    roles = list(yaml.load_all(SHIPPED.read_text(encoding="utf-8"), yaml.CSafeLoader))
+    return tuple(_standalone(role, roles) for role in roles)
+
+
+def _standalone(role: Manifest, roles: Sequence[Manifest]) -> Manifest:
+    """The role without labels, and with the rules that it would aggregate."""
+    parts = [part for part in roles if Role.of(role).takes(Role.of(part))] or [role]
+    rules = [rule for part in parts for rule in part["rules"]]
+    return {
+        "apiVersion": role["apiVersion"],
+        "kind": role["kind"],
+        "metadata": {"name": role["metadata"]["name"]},
+        "rules": rules,
+    }
 
 
 def bound_roles(objects: Sequence[Manifest]) -> tuple[Manifest, ...]:

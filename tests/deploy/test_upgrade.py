@@ -58,7 +58,7 @@ def roles(api: Api) -> dict[str, Manifest]:
 
 def filled(api: Api) -> bool:
     """Whether every aggregated role has rules."""
-    return {name for name, role in roles(api).items() if "aggregationRule" in role and role.get("rules")} == AGGREGATED
+    return {name for name, role in roles(api).items() if "aggregationRule" in role and role.get("rules")} >= AGGREGATED
 
 
 @contextmanager

@@ -64,6 +64,7 @@ EVERYTHING: Manifest = {
     "allowServiceAccounts": ["kube-system/replicator", "elsewhere/other"],
     "watch": {"kinds": WIDGETS},
     "permits": {
+        "incidentOptions": ["metrics", "events", "debug"],
         "kinds": [{"apiGroup": "rbac.authorization.k8s.io", "resources": ["rolebindings"]}, *WIDGETS],
         "roles": {"requester": ["view", "edit"], "reviewer": ["admin"], "templateAuthor": []},
     },

@@ -13,6 +13,9 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- if has (trimPrefix "copyhold-incident-" $object.metadata.name) ($.Values.permits.incidentOptions | default list) }}
+{{- $_ := set $object.metadata.labels "rbac.copyhold.dev/aggregate-to-incident" "true" }}
+{{- end }}
 ---
 {{ toYaml $object }}
 {{- end }}

@@ -28,7 +28,7 @@ def user(server: Access, permits: Permits, tmp_path: Path) -> Callable[[str, str
     """Bind a user to a shipped role, and return a function that runs a command as that user."""
     permits.stage.manager(permits=True)
     kubeconfig = server.kubeconfig(tmp_path / "kubeconfig", namespace=permits.home)
-    rules = {role["metadata"]["name"]: role["rules"] for role in yaml.safe_load_all(SHIPPED.read_text())}
+    rules = {role["metadata"]["name"]: role.get("rules") for role in yaml.safe_load_all(SHIPPED.read_text())}
 
     def bind(word: str, role: str) -> Run:
         name = permits.stage.name(word)
