@@ -134,6 +134,8 @@ def _approvers(data: Manifest) -> list[str]:
 
 
 def _finding(message: Notification) -> Iterator[Line]:
+    if message.data.get("unverified"):
+        yield ("Only the end is verified. A replaced or unknown key signed the request and its approvals.",)
     if message.event is Event.WIDENED or message.data.get("outcome"):
         yield "Finding: ", Quote((message.data.get("outcome") or message.data["transition"])["message"], _FINDING_BYTES)
 

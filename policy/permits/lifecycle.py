@@ -25,6 +25,7 @@
 | Failed | Retrying | user | | RetryPermittedBy<Type> |
 | Retrying | Requested, Approved | controller | the dry run succeeds; immediately after a failed activation | RetrySucceeded |
 | any but Expired | Expired | user | | ExpiredBy<Type> |
+| any but Denied, Expired | Expired | controller | a key that signed it is no longer trusted | SigningKeyUnknown |
 | Active | Active | controller | a role gains permissions (`policy.permits.widening`) | GrantsWidened |
 | Expired | Expired | controller | access may remain (`policy.permits.outcome`) | one of `reasons.OUTCOMES` |
 

@@ -13,7 +13,7 @@ from policy.permits.conditions import PRUNED, READY_BY_PHASE, enter_phase, with_
 from policy.permits.period import period_of
 from policy.permits.reasons import TransitionReason
 from policy.permits.review import with_quorum
-from policy.permits.schedule import active_of, kept_until, phase_of, rules_of, time_limit, with_active
+from policy.permits.schedule import KEEP_DENIED, active_of, kept_until, phase_of, rules_of, time_limit, with_active
 from policy.permits.sessions import session_warning
 from policy.permits.snapshot import Snapshot
 from policy.permits.transition import Transition
@@ -120,6 +120,8 @@ def expire(status: Manifest, reason: str, now: datetime, message: str = "", *, a
     if phase_of(status) == Phase.EXPIRED:
         raise ValueError("the permit is Expired already")
     keep = (status.get("request") or {}).get("keepFor")
+    if reason == TransitionReason.SIGNING_KEY_UNKNOWN:
+        keep = keep or KEEP_DENIED  # the requester must be able to read why, and an administrator to export the permit
     changed = status
     deleted = reason in (TransitionReason.DELETED, TransitionReason.WITHDRAWN)
     if keep and not status.get("keepUntil") and (not deleted or _ever_begun(status)):
@@ -147,6 +149,7 @@ _AUTO = "Auto Approved"
 
 _MESSAGES: dict[str, str] = {
     TransitionReason.RESTORED: restore.MESSAGE,
+    TransitionReason.SIGNING_KEY_UNKNOWN: "a key that signed the permit was replaced, or is unknown: request a new permit",
     TransitionReason.EXTENDED_PERMIT_ENDED: "the permit in spec.extends was ended early: request a new permit instead",
 }
 

@@ -29,6 +29,7 @@ class TransitionReason(StrEnum):
     WITHDRAWN = "Withdrawn"  # the permit was deleted before its review ended
     RESTORED = "Restored"  # the permit is a copy of an earlier one
     EXTENDED_PERMIT_ENDED = "ExtendedPermitEnded"  # the permit in `spec.extends` was ended early
+    SIGNING_KEY_UNKNOWN = "SigningKeyUnknown"  # a key that signed the permit was replaced or lost
     DEADLINE_EXCEEDED = "DeadlineExceeded"  # no reviewer decided in time
     APPROVAL_LAPSED = "ApprovalLapsed"  # approved, and not activated in time
     RETRY_SUCCEEDED = "RetrySucceeded"

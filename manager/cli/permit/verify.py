@@ -22,49 +22,54 @@ from manager.cli.permit.options import (
     "--keys",
     type=FILE,
     metavar="FILE",
-    help="A file with the public keys: their ConfigMap, or an export. Default: the keys in the cluster.",
+    multiple=True,
+    help="A file with the public keys: their ConfigMap, or an export. Can be repeated. Default: the keys in the cluster.",
 )
 @click.option(
     "--known", default="", metavar="HASH", help="A hash from an Event or from the log, which the audit trail must contain."
 )
 @keys_namespace_option
 @permit_command
-def verify(access: Access, permit: str, keys: str | None, known: str, keys_namespace: str) -> int:
+def verify(access: Access, permit: str, keys: tuple[str, ...], known: str, keys_namespace: str) -> int:
     """Verify that a permit's audit trail is signed by Copyhold, complete and unchanged.
 
     FILE is the output of `export` or of `kubectl get -o json`, or - for standard input. An argument that contains a slash or
     names an existing file is read as a file. In JSON Lines, every line is checked, and one bad line fails the whole file.
 
     With a FILE and --keys, no cluster is needed. The keys inside an export are used only if you pass the export to --keys,
-    because a forged export can contain forged keys.
+    because a forged export can contain forged keys. A permit that was open when the keys were replaced needs both sets.
 
     \b
     Examples:
       copyhold permit verify pod-reader-x7k2p -n shop
       copyhold permit verify archive.jsonl --keys keys.yaml
+      copyhold permit verify archive.jsonl --keys replaced-keys.yaml --keys keys.yaml
     """
     from manager.cli.permit.trail import verdict, verdict_of_lines
     from manager.permit_client import client
     from manager.permit_client import export as exports
     from manager.permit_client.trail import cluster_keys
+    from manager.permits.signing.verify import lacks_only_keys
 
     async def work() -> int:
         archive = exports.read_archive(permit) if exports.is_file(permit) else None
         lines = archive.lines if archive else ()
         found = exports.permit_in(archive.objects, permit) if archive and not lines else None
-        public = None
-        if keys:  # standard input can be read only once
-            public = exports.keys_in(archive.objects if archive and keys == permit else exports.read(keys), keys)
-        if public is None or archive is None:
+        public: dict[str, bytes] = {}
+        for file in keys:  # standard input can be read only once
+            public |= exports.keys_in(archive.objects if archive and file == permit else exports.read(file), file)
+        if not keys or archive is None:
             async with access.connect() as connection:
                 if archive is None:
                     found = await client.fetch(connection, permit)
-                if public is None:
-                    public = await cluster_keys(connection.cluster, keys_namespace)
+                if not keys:
+                    public |= await cluster_keys(connection.cluster, keys_namespace)
         said = verdict_of_lines(lines, public, known=known) if found is None else verdict(found, public, known=known)
         put(said.lines)
         if said.broken:
             say(f"copyhold: {permit}: {said.broken}" if lines else f"copyhold: ResourcePermit {said.broken}")
+        if found is not None and lacks_only_keys(found, public):
+            say("If the keys were replaced, pass both sets: --keys REPLACED --keys CURRENT")
         return FAILED if said.broken else DONE
 
     return in_loop(work())

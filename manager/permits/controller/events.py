@@ -45,6 +45,7 @@ BY_REASON = MappingProxyType(
         TransitionReason.APPROVAL_RULES_CHANGED: (EventType.WARNING, Reason.REVIEW_NEEDED),
         TransitionReason.DEADLINE_EXCEEDED: (EventType.WARNING, Reason.EXPIRED),
         TransitionReason.APPROVAL_LAPSED: (EventType.WARNING, Reason.EXPIRED),
+        TransitionReason.SIGNING_KEY_UNKNOWN: (EventType.WARNING, Reason.EXPIRED),
         TransitionReason.GRANTS_WIDENED: (EventType.WARNING, Reason.GRANTS_WIDENED),
         TransitionReason.REVOCATION_INCOMPLETE: (EventType.WARNING, Reason.REVOCATION_INCOMPLETE),
         TransitionReason.ACCESS_MAY_REMAIN: (EventType.WARNING, Reason.ACCESS_MAY_REMAIN),

@@ -184,8 +184,14 @@ class _Reconcile:
             raise Stale(f"{self.state.parent} changed while it was reconciled")
         return findings
 
+    def _lacks_only_keys(self) -> bool:
+        known = self.permits.heads.get(self.state.parent.uid, "")
+        return verify.lacks_only_keys(self.permit, self.permits.keyring.public, known=known)
+
     async def _revoke_unverified(self, doubt: str) -> bool:
-        """Revoke the targets of a permit that fails verification, and report the errors in its status."""
+        """Revoke the targets of a permit that fails verification. End it if that is safe to sign, or else report the errors."""
+        if head(self.status) and self._lacks_only_keys():
+            return await self._expire(Due(Action.EXPIRE, None, TransitionReason.SIGNING_KEY_UNKNOWN), self.ctx.clock.now())
         self.result.merge(await revoke(self.ctx, self.state, self._save_inventory))
         message = f"nothing is applied, because verification failed: {doubt}; expire the permit, and request a new one"
         await self._write(with_ready(self.status, self.ctx.clock.now(), "False", Reason.TRAIL_BROKEN, message))
@@ -308,7 +314,9 @@ class _Reconcile:
 
     async def _if_verified(self, step: Transition | None) -> Transition | None:
         """An ended permit is not verified before a step, and a new signature must not make a forged status valid."""
-        return None if step is None or await self._verify() else step
+        if step is None or not await self._verify():
+            return step
+        return step if self._lacks_only_keys() else None
 
     async def _revoke(self) -> datetime | None:
         """Revoke the targets. Returns the current time if this call removed the last one, otherwise None."""

@@ -9,6 +9,7 @@ from apis.meta import Manifest, Ref
 from manager.controller.cache import Cache
 from manager.permits.signing import verify
 from manager.permits.signing.keys import Keyring
+from policy.permits.trail import end_entry
 
 log = structlog.get_logger("copyhold")
 
@@ -34,6 +35,15 @@ class KnownPermits:
         template = permit["spec"]["template"]
         for parent in self.cache.permits(template["kind"], template["name"]):
             yield parent.object
+
+    async def verified_end(self, permit: Manifest) -> int | None:
+        """The index of the entry that ended a permit, if a known key has signed from there on, and an unknown key before."""
+        await self.keyring.learn(verify.key_ids(permit))
+        public = self.keyring.public
+        index: int | None = end_entry(permit["status"]).get("index")
+        if index is None or not verify.lacks_only_keys(permit, public):
+            return None
+        return index if all(entry["key"] in public for entry in permit["status"]["transitions"][index:]) else None
 
     async def verifies(self, permit: Manifest) -> bool:
         """Whether a permit passes verification. Logs the cause if it does not. Raises the problems of reading the keys."""

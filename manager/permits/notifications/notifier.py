@@ -142,13 +142,14 @@ class Notifier:
     async def _copy(self, permit: Manifest) -> None:
         uid, status = permit["metadata"]["uid"], permit["status"]
         transitions = status.get("transitions") or ()
-        if not await self.permits.verifies(permit):
+        end = await self.permits.verified_end(permit)
+        if end is None and not await self.permits.verifies(permit):
             self._count(DeliveryResult.UNVERIFIED)
             self._copied[uid] = dict.fromkeys(self.senders, len(transitions))
             return
         copied = self._copied.setdefault(uid, dict.fromkeys(self.senders, 0))
-        for transition in transitions[max(status[CURSOR], min(copied.values())) : announceable(status)]:
-            summary = summarize(permit, transition)
+        for transition in transitions[max(status[CURSOR], min(copied.values()), end or 0) : announceable(status)]:
+            summary = summarize(permit, transition) | ({} if end is None else {"unverified": True})
             if transition["type"] == Phase.EXPIRED:
                 summary["followUp"] = continued_by(permit, self.permits.related(permit), self._now())
             if transition["type"] in ENDED:

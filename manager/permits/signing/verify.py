@@ -27,7 +27,7 @@ from policy.kube.canonical import canonical
 from policy.permits.approvals import required_approvals
 from policy.permits.digest import digest
 from policy.permits.reasons import TransitionReason, approved_by
-from policy.permits.trail import seal_texts, verify
+from policy.permits.trail import Verify, seal_texts, verify
 
 
 class FindingPart(StrEnum):
@@ -59,10 +59,25 @@ def check(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -> 
 
     `public` has the raw public keys by ID. `known` is the hash of a transition that must be in the audit trail.
     """
+    return _check(permit, partial(ed25519.verify, public), known)
+
+
+def lacks_only_keys(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -> bool:
+    """Whether unknown keys are the only error, as after a replacement of the keys. Such a permit may still be forged.
+
+    Its hashes are intact, so a new entry cannot make changed content valid.
+    """
+
+    def verifier(key: str, data: bytes, signature: str) -> bool | None:
+        return key not in public or ed25519.verify(public, key, data, signature)
+
+    return any(key not in public for key in key_ids(permit)) and not _check(permit, verifier, known)
+
+
+def _check(permit: Manifest, verifier: Verify, known: str) -> list[Finding]:
     permit = {field: _dict_field(permit, field) for field in ("metadata", "spec", "status")}
-    found = list(_check_seal(permit, public))
+    found = list(_check_seal(permit, verifier))
     transitions = _as_list(permit["status"].get("transitions"))
-    verifier = partial(ed25519.verify, public)
     broken = verify(transitions, str(permit["metadata"].get("uid") or ""), verifier, known=known)
     if broken is not None:
         # A broken audit trail is unreliable, so nothing is compared with it.
@@ -79,16 +94,19 @@ def key_ids(permit: Manifest) -> frozenset[str]:
     return frozenset(link["key"] for link in links if isinstance(link, dict) and isinstance(link.get("key"), str))
 
 
-def _check_seal(permit: Manifest, public: Mapping[str, bytes]) -> Iterator[Finding]:
+def _check_seal(permit: Manifest, verifier: Verify) -> Iterator[Finding]:
     seal = _dict_field(_dict_field(permit["spec"], "requester"), "seal")
     key, signature = seal.get("key"), seal.get("signature")
     if not isinstance(key, str) or not isinstance(signature, str):
         yield Finding(FindingPart.SEAL, "spec.requester.seal is missing: the permit bypassed admission: request a new one")
-    elif key not in public:
+        return
+    named, unnamed = seal_texts(permit)
+    valid = verifier(key, named, signature) or verifier(key, unnamed, signature)
+    if valid is None:
         yield Finding(
             FindingPart.SEAL, f"spec.requester.seal was signed by an unknown key: look for {key!r} in the published keys"
         )
-    elif not any(ed25519.verify(public, key, text, signature) for text in seal_texts(permit)):
+    elif not valid:
         yield Finding(FindingPart.SEAL, "spec does not match spec.requester.seal: it was changed, or copied from another permit")
 
 

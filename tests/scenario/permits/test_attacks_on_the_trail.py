@@ -201,7 +201,7 @@ def test_signature_with_a_key_published_by_an_attacker_is_rejected(permits: Perm
         forged = approval(permit)
         forged["transitions"][-1] |= {"key": "forged0000000000"}
         as_the_manager(permits, permit, **_signed(forged, permit, key))
-        says(permits, permit, "TrailBroken")
+        assert permits.reaches(permit, "Expired")["status"]["transitions"][3]["reason"] == "SigningKeyUnknown"
         manager.idle()
         absent(permits, given(permits))
     finally:
