@@ -83,6 +83,10 @@ class Reason(StrEnum):
     REMOVED_BY_MANAGER = "RemovedByManager"  # the controller revoked it, because the ServiceAccount no longer could
     TRAIL_BROKEN = "TrailBroken"  # the audit trail does not match its signatures, so nothing is applied
 
+    # Warnings of a permit template that is Ready.
+    REVIEWER_ROLE_MISSING = "ReviewerRoleMissing"  # no reviewer role is bound to one of the approvers
+    JOB_QUOTA_LOW = "JobQuotaLow"  # a ResourceQuota may refuse the Job of `failSafe`
+
     # Events of a permit. The Event's `action` is the exact reason of the transition.
     CREATED = "Created"
     REVIEW_NEEDED = "ReviewNeeded"

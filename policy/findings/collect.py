@@ -4,10 +4,12 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime
 
 from apis.kind import EVERY, Parent, kinds
+from apis.meta import Manifest
 from policy.findings.finding import Finding, Places, Urgency, changed_at, kubectl
 from policy.findings.parents import parent_findings
 from policy.findings.permits import permit_findings
 from policy.kube.conditions import ready_of
+from policy.permits.template_warnings import SUMMARIES
 
 KINDS = tuple(kind for kind in kinds(EVERY) if kind.status)
 """The kinds that can have findings: parents, permits, templates and Tenants."""
@@ -26,14 +28,22 @@ def _findings_of(subject: Parent, now: datetime) -> Iterator[Finding]:
     elif subject.kind.lower is not None:
         yield from parent_findings(subject, now)
     elif ready.get("status") == "False":
-        yield Finding(
-            subject=subject,
-            urgency=Urgency.FAILED,
-            reason=ready.get("reason", ""),
-            summary=f"It is not Ready ({ready.get('reason', '')}).",
-            remedy="Follow the message.",
-            command=kubectl("describe", subject),
-            detail=ready.get("message", ""),
-            since=changed_at(ready),
-            places=Places((subject.namespace,)) if subject.namespace else Places(complete=False),
-        )
+        yield _of_condition(subject, ready, Urgency.FAILED, f"It is not Ready ({ready.get('reason', '')}).")
+    else:
+        for condition in subject.status.get("conditions") or ():
+            if summary := SUMMARIES.get(condition.get("type")):
+                yield _of_condition(subject, condition, Urgency.NOTE, summary)
+
+
+def _of_condition(subject: Parent, condition: Manifest, urgency: Urgency, summary: str) -> Finding:
+    return Finding(
+        subject=subject,
+        urgency=urgency,
+        reason=condition.get("reason", ""),
+        summary=summary,
+        remedy="Follow the message.",
+        command=kubectl("describe", subject),
+        detail=condition.get("message", ""),
+        since=changed_at(condition),
+        places=Places((subject.namespace,)) if subject.namespace else Places(complete=False),
+    )

@@ -1,10 +1,10 @@
 """Checks that the runner (ServiceAccount) of a permit template exists, and that the controller may impersonate it.
 
-One watch of the metadata of ServiceAccounts reports their creation and deletion, so a usable runner is not polled.
+One watch of the metadata of ServiceAccounts reports their creation and deletion. Only the permission is polled.
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from math import inf
 from time import monotonic
 
@@ -39,6 +39,7 @@ class _Check:
     problem: Blocked | None = None
     delay: float = FIRST_DELAY / 2
     valid_until: float = -inf
+    created: float = field(default_factory=monotonic)
 
 
 class Runners:
@@ -68,6 +69,14 @@ class Runners:
         if check.problem:
             self._later(uid, max(check.valid_until - monotonic(), FIRST_DELAY))
         return check.problem
+
+    async def recheck(self, uid: str, *, older_than: float) -> None:
+        """Queue a template if the controller may no longer impersonate its runner. Raises Unavailable."""
+        check = self._checks.get(uid)
+        if check is None or check.problem or monotonic() - check.created < older_than:
+            return
+        if not await self._may_impersonate(check.runner):
+            self._check_again(uid)
 
     def forget(self, uid: str) -> None:
         """Drop the check of a template."""

@@ -1,5 +1,6 @@
 """Reports in the status of each permit template whether it is valid and has a usable runner, and where it can be used."""
 
+import asyncio
 from collections.abc import Callable, Mapping
 from datetime import datetime
 from typing import Any
@@ -12,6 +13,7 @@ from manager.controller.status_loop import StatusLoop
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
 from manager.permits.controller.runners import FIELD, Runners, WatchAccounts
+from manager.permits.controller.template_checks import TemplateChecks
 from manager.permits.validation.template import EVERYWHERE, GLOBAL, KINDS, Check, judge, selects, warnings
 from policy.account import Accounts
 from policy.kube.conditions import condition
@@ -45,13 +47,21 @@ class PermitTemplateLoop(StatusLoop[str]):
     ) -> None:
         """`check` validates templates and conditions. `ready` receives each result, and None for a deleted template.
 
-        Without `accounts`, the runners are not checked.
+        Without `accounts`, only the spec is checked.
         """
         super().__init__(cluster, cache, elector, now)
         self._check, self._ready = check, ready
         self._runners = accounts and Runners(cluster, accounts, watch_accounts, self.later)
+        self._checks = self._runners and TemplateChecks(cluster, cache, elector, now, self._runners, self.changed)
         self._reported: dict[str, Manifest] = {}  # the templates that were passed to `ready`
         self._sound: dict[str, int] = {}  # the generation that passed validation
+
+    async def run(self) -> None:
+        """Write statuses and run the periodic checks, until cancelled."""
+        async with asyncio.TaskGroup() as tasks:
+            if self._checks:
+                tasks.create_task(self._checks.run())
+            await super().run()
 
     def moved(self) -> None:
         """Queue the templates that select namespaces, because namespaces or their labels have changed."""
@@ -71,7 +81,8 @@ class PermitTemplateLoop(StatusLoop[str]):
         problem = await self._validate(key, manifest) or await self._runner_problem(manifest)
         self._reported[key] = manifest
         self._ready(manifest, problem is None)
-        status = template_status(manifest, problem, self._cache.namespaces, format_time(self._now()))
+        found = self._checks.track(manifest) if self._checks and problem is None else {}
+        status = template_status(manifest, problem, self._cache.namespaces, format_time(self._now()), found)
         await self._write_status(KINDS[manifest["kind"]], manifest, status)
 
     async def _validate(self, uid: str, template: Manifest) -> Invalid | None:
@@ -94,27 +105,37 @@ class PermitTemplateLoop(StatusLoop[str]):
     def _forget(self, key: str) -> None:
         if self._runners:
             self._runners.forget(key)
+        if self._checks:
+            self._checks.untrack(key)
         self._sound.pop(key, None)
         if (deleted := self._reported.pop(key, None)) is not None:
             self._ready(deleted, None)
 
 
 def template_status(
-    template: Manifest, problem: Invalid | Blocked | None, namespaces: Mapping[str, Manifest], now: str
+    template: Manifest,
+    problem: Invalid | Blocked | None,
+    namespaces: Mapping[str, Manifest],
+    now: str,
+    found: Mapping[str, str] | None = None,
 ) -> Manifest:
     """Build the status of a template. `problem` concerns its spec (Invalid) or its runner (Blocked), or is None.
 
     While a global template is not Ready, its list of namespaces is empty, so that no namespace can use it.
+    `found` has the warnings of `TemplateChecks`, by the type of their condition.
     """
     ready = "True" if problem is None else "False"
-    before = next((each for each in (template.get("status") or {}).get("conditions") or () if each["type"] == "Ready"), None)
+    before = {each["type"]: each for each in (template.get("status") or {}).get("conditions") or ()}
+    found = dict(sorted((found or {}).items()))
     generation = template["metadata"].get("generation", 0)
     failure = Reason.IMPERSONATION_FAILED if isinstance(problem, Blocked) else Reason.FAILED
     reason = Reason.SUCCEEDED if problem is None else failure
     caveats = [] if template["kind"] == GLOBAL else [LOCAL_CAVEAT]
-    message = "; ".join(["reconciled", *warnings(template), *caveats]) if problem is None else str(problem)
-    told = condition(before, "Ready", ready, reason, message, generation=generation, now=now)
-    status: dict[str, Any] = {"observedGeneration": generation, "conditions": [told]}
+    message = "; ".join(["reconciled", *found.values(), *warnings(template), *caveats]) if problem is None else str(problem)
+    conditions = [condition(before.get("Ready"), "Ready", ready, reason, message, generation=generation, now=now)]
+    for type_, warning in found.items():
+        conditions.append(condition(before.get(type_), str(type_), "True", type_, warning, generation=generation, now=now))
+    status: dict[str, Any] = {"observedGeneration": generation, "conditions": conditions}
     if template["kind"] == GLOBAL:
         status["namespaces"] = [] if problem else where(template, namespaces)
     return status

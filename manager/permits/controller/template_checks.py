@@ -1,0 +1,138 @@
+"""Polls what no watch reports about a Ready permit template: permissions, and the use of quotas.
+
+The checks have their own queue, so that the requests for one tenant's templates do not delay the status of other templates.
+"""
+
+from collections.abc import Callable, Mapping, Sequence
+from datetime import datetime
+from math import inf
+from time import monotonic
+
+import structlog
+
+from apis.meta import Manifest
+from apis.problems import Problem
+from apis.reasons import Reason
+from manager.common.pacing import paced
+from manager.controller.cache import Cache
+from manager.controller.status_loop import StatusLoop
+from manager.election.elector import Elector
+from manager.kube.interfaces import Cluster
+from manager.kube.permissions import review_status
+from manager.kube.resources import QUOTAS
+from manager.permits.controller.runners import Runners
+from manager.permits.validation.template import GLOBAL, KINDS, selects
+from policy.permits.schedule import UNDECIDED
+from policy.permits.template_warnings import (
+    SUMMARIES,
+    identity_of,
+    job_shortage,
+    quota_warning,
+    review_permissions,
+    reviewer_warning,
+)
+
+log = structlog.get_logger("copyhold")
+
+PERIOD = 60.0
+"""Seconds between two checks of a template."""
+
+MAX_NAMESPACES = 20
+"""In how many namespaces an approver without a cluster-wide role is checked. Those with a waiting request come first."""
+
+
+class TemplateChecks(StatusLoop[str]):
+    """The warnings of each template, by UID. `report` queues a template whose warnings have changed."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        cache: Cache,
+        elector: Elector,
+        now: Callable[[], datetime],
+        runners: Runners,
+        report: Callable[[str], None],
+    ) -> None:
+        super().__init__(cluster, cache, elector, now)
+        self._runners, self._report = runners, report
+        self._templates: dict[str, Manifest] = {}  # the last valid version
+        self._warnings: dict[str, dict[str, str]] = {}
+        self._shortages: dict[str, str] = {}
+        self._shortages_expire = -inf
+
+    def track(self, template: Manifest) -> Mapping[str, str]:
+        """Check a valid template from now on. Returns its warnings by type: until the first result, those in its status."""
+        uid = template["metadata"]["uid"]
+        if self._templates.get(uid, {}).get("spec") != template["spec"]:
+            self._templates[uid] = template
+            self.changed(uid)
+        stored = (template.get("status") or {}).get("conditions") or ()
+        return self._warnings.setdefault(uid, {each["type"]: each["message"] for each in stored if each["type"] in SUMMARIES})
+
+    def untrack(self, uid: str) -> None:
+        """Stop checking a template."""
+        self._templates.pop(uid, None)
+        self._warnings.pop(uid, None)
+
+    def _get(self, key: str) -> Manifest | None:
+        return self._templates.get(key) if self._elector.holds(key) else None
+
+    def _forget(self, key: str) -> None:
+        self.untrack(key)
+
+    async def _settle(self, key: str, manifest: Manifest) -> None:
+        self.later(key, PERIOD)
+        try:
+            await self._runners.recheck(key, older_than=PERIOD / 2)
+            self._store(key, Reason.REVIEWER_ROLE_MISSING, await self._check_approvers(manifest))
+            self._store(key, Reason.JOB_QUOTA_LOW, await self._check_quotas(manifest))
+        except Problem as problem:
+            log.warning("template not checked", template=KINDS[manifest["kind"]].title(manifest), message=str(problem))
+
+    def _store(self, uid: str, reason: Reason, message: str) -> None:
+        warnings = self._warnings.get(uid)
+        if warnings is not None and warnings.get(reason, "") != message:
+            self._warnings[uid] = {type_: text for type_, text in (warnings | {reason: message}).items() if text}
+            self._report(uid)
+
+    async def _check_approvers(self, template: Manifest) -> str:
+        approvals = template["spec"].get("approvals") or {}
+        if approvals.get("auto") or not approvals.get("approvers"):
+            return ""
+        permits = self._cache.permits(template["kind"], template["metadata"]["name"])
+        waiting = {permit.namespace for permit in permits if permit.status.get("phase") in UNDECIDED}
+        namespaces = sorted(await self._namespaces(template), key=lambda name: (name not in waiting, name))[:MAX_NAMESPACES]
+        found = [
+            (approver, await self._first_without_role(template, approver, namespaces)) for approver in approvals["approvers"]
+        ]
+        return reviewer_warning(template, [(approver, namespace) for approver, namespace in found if namespace])
+
+    async def _first_without_role(self, template: Manifest, approver: Manifest, namespaces: Sequence[str]) -> str:
+        if len(namespaces) > 1 and await self._may_review(template, approver, ""):
+            return ""
+        for namespace in namespaces:
+            if not await self._may_review(template, approver, namespace):
+                return namespace
+        return ""
+
+    async def _may_review(self, template: Manifest, approver: Manifest, namespace: str) -> bool:
+        for permission in review_permissions(template, namespace):
+            status = await review_status(self._cluster, identity_of(approver) | {"resourceAttributes": permission})
+            if status.get("allowed"):
+                return True
+        return False
+
+    async def _check_quotas(self, template: Manifest) -> str:
+        if not template["spec"].get("failSafe"):
+            return ""
+        if monotonic() >= self._shortages_expire:  # all templates share one list
+            quotas = paced((await self._cluster.list(QUOTAS)).items)
+            self._shortages = {quota["metadata"]["namespace"]: text async for quota in quotas if (text := job_shortage(quota))}
+            self._shortages_expire = monotonic() + PERIOD / 2
+        return quota_warning(template, await self._namespaces(template), self._shortages)
+
+    async def _namespaces(self, template: Manifest) -> list[str]:
+        if template["kind"] != GLOBAL:
+            return [template["metadata"]["namespace"]]
+        selected = selects(template)
+        return [name async for name, namespace in paced(list(self._cache.namespaces.items())) if selected(namespace)]

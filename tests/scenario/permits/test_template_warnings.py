@@ -1,0 +1,78 @@
+"""A Ready permit template reports what would stop its permits."""
+
+from dataclasses import replace
+from datetime import UTC, datetime
+
+import pytest
+
+from apis.kind import Parent
+from manager.permits.controller import template_checks
+from manager.permits.validation.template import KINDS
+from policy.findings.collect import findings
+from tests.support.api import eventually, ref
+from tests.support.permits import role_binding
+from tests.support.rbac import in_force
+
+pytestmark = [pytest.mark.e2e, pytest.mark.essential]
+
+
+@pytest.fixture(autouse=True)
+def short_period(monkeypatch):
+    monkeypatch.setattr(template_checks, "PERIOD", 0.2)
+
+
+def warnings(permits, template):
+    found = findings([Parent(KINDS[template["kind"]], permits.stage.read(template))], datetime.now(UTC))
+    return {finding.reason: finding.detail for finding in found}
+
+
+@pytest.mark.parametrize("role", ["copyhold-permit-local-reviewer", "copyhold-permit-reviewer"])
+def test_a_template_warns_until_its_approvers_have_the_role(permits, role):
+    stage = permits.stage
+    stage.manager(permits=True)
+    team = {"kind": "Group", "name": stage.name("sre")}
+    approvals = {"approvers": [{"kind": "User", "name": permits.bob}, team]}
+    if "local" in role:
+        template = permits.template(approvals=approvals)
+    else:
+        selector = {"matchLabels": {"kubernetes.io/metadata.name": permits.home}}
+        template = permits.global_template(approvals=approvals, namespaceSelectors=[selector])
+    message = eventually(lambda: warnings(permits, template))["ReviewerRoleMissing"]
+    assert f"bound to Group {team['name']} in namespace {permits.home}, so" in message
+    assert role in message
+    assert message in stage.ready(template)["message"]
+
+    binding = stage.create(role_binding("reviewers", permits.home, role, "") | {"subjects": [team]})
+    eventually(lambda: not warnings(permits, template))
+    stage.delete(binding)
+    eventually(lambda: warnings(permits, template))
+
+
+def test_a_template_warns_until_the_quota_of_jobs_is_raised(permits):
+    stage = permits.stage
+    stage.manager(permits=True)
+    plain, template = permits.template("plain"), permits.template(failSafe=True, maxDuration="1h")
+    jobs = {"count/jobs.batch": "3"}
+    quota = stage.create(ref("v1", "ResourceQuota", "jobs", permits.home) | {"spec": {"hard": jobs}})
+    stage.api.merge_patch(quota, {"status": {"hard": jobs, "used": jobs}}, subresource="status").expect(200)
+    assert f"{permits.home}/jobs (3 of 3): raise the quota" in eventually(lambda: warnings(permits, template))["JobQuotaLow"]
+    assert not warnings(permits, plain)
+
+    stage.api.merge_patch(quota, {"spec": {"hard": {"count/jobs.batch": "1k"}}}).expect(200)
+    eventually(lambda: not warnings(permits, template))
+
+
+def test_a_ready_template_notices_the_loss_of_impersonate(permits, server):
+    stage = permits.stage
+    controller = stage.service_account("controller")
+    own = {"apiGroups": ["copyhold.dev"], "resources": ["*"], "verbs": ["*"]}
+    keys = {"apiGroups": [""], "resources": ["secrets", "configmaps"], "verbs": ["*"]}
+    stage.grant(controller, [own, keys, {"apiGroups": ["*"], "resources": ["*"], "verbs": ["get", "list", "watch"]}])
+    binding = stage.create(role_binding("impersonator", permits.home, "edit", controller.user))
+    in_force(stage.api, binding)
+    manager = stage.stopped_manager(permits=True)
+    manager.access = replace(server, tokens={"admin": server.account_token(controller.namespace, controller.name)})
+    with manager:
+        template = permits.template()
+        stage.delete(binding)
+        assert "may not impersonate" in stage.ready(template, "False")["message"]
