@@ -29,6 +29,8 @@ Length = Annotated[str, Field(max_length=32, json_schema_extra={"pattern": LONG_
 
 Expression = Annotated[str, Field(min_length=1, max_length=4096, json_schema_extra={"pattern": r"\S"})]
 
+Message = Annotated[str, Field(min_length=1, max_length=256, pattern=r"\S")]
+
 
 class SelfApproval(StrEnum):
     """Whether requesters may approve their own permits."""
@@ -68,6 +70,13 @@ class Approvals(Ruled):
             ("autoIf",),
             "FieldValueForbidden",
         ),
+        Rule(
+            "!has(self.conditionMessages) || (has(self.conditions) && size(self.conditionMessages) == size(self.conditions))",
+            "conditionMessages needs one entry for each of the conditions, in the same order: add or remove a message",
+            lambda self: self.condition_messages is None or len(self.condition_messages) == len(self.conditions or ()),
+            ("conditionMessages",),
+            "FieldValueForbidden",
+        ),
     )
 
     auto: Annotated[bool, Strict()] = False
@@ -88,6 +97,8 @@ class Approvals(Ruled):
     """How long an approval stays valid, counted from the approval or the start time, whichever is later."""
     require_digest: Annotated[bool, Strict()] = False
     """Whether an approval must specify the digest of the snapshot. `copyhold permit approve` always specifies it."""
+    require_comment: Annotated[bool, Strict()] | None = None
+    """Whether each reviewer must add a comment to an approval, in `status.review.message`. A blank comment counts as none."""
     require_reason: Annotated[bool, Strict()] | None = None
     """Whether a permit must have a `spec.reason`. An empty or blank reason counts as none."""
     reason_pattern: Annotated[str, Field(min_length=1, max_length=512)] | None = None
@@ -96,6 +107,8 @@ class Approvals(Ruled):
     """The subjects that may approve. Defaults to every user who has the RBAC permission to review the permit."""
     conditions: Annotated[tuple[Expression, ...], Field(min_length=1, max_length=16)] | None = None
     """CEL expressions over `request`, `requester`, `reviewer`, `grants` and `now`. An approval needs at least one to be true."""
+    condition_messages: Annotated[tuple[Message, ...], Field(min_length=1, max_length=16)] | None = None
+    """One message for each of the `conditions`, in the same order. The requester or reviewer reads them if none is true."""
 
 
 def _no_group(spec: "PermitTemplateSpec", field: str) -> bool:

@@ -176,7 +176,8 @@ async def may_approve(connection: Session, permit: Manifest) -> bool:
 async def refusal(connection: Session, permit: Manifest, phase: Phase) -> Problem | None:
     """Why the server would refuse this user's request for a phase, according to a server-side dry run. None if it would not."""
     namespace, name = permit["metadata"]["namespace"], permit["metadata"]["name"]
-    status = status_patch(phase, review={"digest": digest_of(permit) if phase == Phase.APPROVED else None})
+    approval = {"digest": digest_of(permit), "message": "dry run"}  # the template may require a comment
+    status = status_patch(phase, review=approval if phase == Phase.APPROVED else {})
     denials: list[Problem] = []
     for write in (_write_status, _write_annotation):
         try:

@@ -19,8 +19,10 @@ def terms(template: Manifest) -> Iterator[tuple[str, str]]:
     yield "duration", f"{default} by default, {f'at most {most}' if most else 'no maximum'}"
     yield "approvals", "automatic" if rules.get("auto") else f"{required_approvals(rules)}, by {approvers(rules)}"
     yield from automatic_and_start(rules)
-    for index, condition in enumerate(rules.get("conditions") or ()):
+    for index, condition in enumerate(rules.get("conditionMessages") or rules.get("conditions") or ()):
         yield "or" if index else "condition", condition
+    if rules.get("requireComment"):
+        yield "comment", "required from each reviewer"
     if rules.get("reasonPattern"):
         yield "reason", f"required, must contain a match of {rules['reasonPattern']}"
     elif rules.get("requireReason"):

@@ -13,6 +13,7 @@ from manager.permits.snapshot.compare import key_of
 from manager.permits.snapshot.layout import targets_of
 from manager.permits.status import phase_of, status_of
 from manager.web.viewer import Viewer
+from policy.permits.fail_safe import without_timers
 from policy.permits.schedule import UNDECIDED
 from policy.ssa.fields import at, steps
 from policy.ssa.masking import is_secret, mask_targets
@@ -30,7 +31,7 @@ class Diff(NamedTuple):
 
 async def preview(viewer: Viewer, permit: Manifest) -> list[Diff]:
     """The diff of each target."""
-    status, metadata = status_of(permit), permit["metadata"]
+    status, metadata = without_timers(status_of(permit)), permit["metadata"]
 
     async def one(row: Manifest, target: Manifest) -> Diff:
         live, note = await _current(viewer, permit, target) if row.get("paths") and target else (None, "")

@@ -3,7 +3,7 @@
 import re
 
 _REMEDIES = {
-    ", or use --reason": "",
+    ", or use --(reason|message)": "",
     "approve it with --duration": "approve it for the duration",
     "(end|withdraw) it with `copyhold permit expire [^`]+`": r"to \1 it, open it from the list of permits",
     "run `copyhold permit retry`": "retry the permit",

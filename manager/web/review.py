@@ -34,6 +34,7 @@ from policy.kube.conditions import ready_of
 from policy.permits.access import access_of
 from policy.permits.exceptions import NEEDS_CONTROLLER
 from policy.permits.extension import ended_early
+from policy.permits.fail_safe import timer_note, without_timers
 from policy.permits.overlap import overlap_warnings
 from policy.permits.roles import subject
 from policy.permits.schedule import ENDED, UNDECIDED
@@ -124,6 +125,8 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         sessions=session_warning(status),
         needs_controller=NEEDS_CONTROLLER,
         preview=await preview(viewer, permit),
+        shown_status=without_timers(status),
+        timer_note=timer_note(status),
         without_secret_values=without_secret_values,
         trail=await _trail(viewer, permit),
     )

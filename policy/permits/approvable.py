@@ -10,7 +10,16 @@ from apis.copyhold.subject import SubjectKind
 from apis.meta import Manifest
 from policy.cel import regex
 from policy.permits.actors import actor_of, requester_of
-from policy.permits.approvals import demand, is_approver, is_stated, needs_grants, never_true, required_approvals, shortened
+from policy.permits.approvals import (
+    demand,
+    explain_conditions,
+    is_approver,
+    is_stated,
+    needs_grants,
+    never_true,
+    required_approvals,
+    shortened,
+)
 from policy.permits.errors import Refused
 from policy.permits.grantees import is_grantee
 
@@ -34,7 +43,7 @@ def check_new(approvals: Manifest, permit: Manifest, template: str, now: datetim
         if not any(_is_undecided(text, permit) for text in approvals.get("conditions") or ()):
             demand(approvals, permit, None, (), template, now=now)
     elif approvals.get("autoIf") and not never_true(approvals["autoIf"], unrendered):
-        check_approvable({"conditions": approvals.get("conditions")}, unrendered, template)  # it may need no approver
+        check_approvable(approvals | {"approvers": None}, unrendered, template)  # it may need no approver
     else:
         check_approvable(approvals, unrendered, template)
 
@@ -56,13 +65,16 @@ def check_approvable(approvals: Manifest, permit: Manifest, template: str) -> No
             "access do not count: ask the template's author to add a reviewer to spec.approvals.approvers",
         )
     if shown := unmeetable(approvals, permit):
-        raise Refused(403, f"{what}: none of its approval conditions can be true ({shown}): change the request to meet one")
+        default = f"none of its approval conditions can be true ({shown}): change the request to meet one"
+        raise Refused(403, f"{what}: {explain_conditions(approvals) or default}")
 
 
 def unmeetable(approvals: Manifest, permit: Manifest) -> str:
-    """The conditions, if none of them can be true for any reviewer. Otherwise empty."""
+    """The conditions or their messages, if none of them can be true for any reviewer. Otherwise empty."""
     conditions = approvals.get("conditions") or ()
-    return "; ".join(map(shortened, conditions)) if all(never_true(text, permit) for text in conditions) else ""
+    if not all(never_true(text, permit) for text in conditions):
+        return ""
+    return explain_conditions(approvals) or "; ".join(map(shortened, conditions))
 
 
 def count_eligible(rules: Sequence[Manifest], permit: Manifest) -> int | None:

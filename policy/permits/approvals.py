@@ -161,7 +161,7 @@ def _fails(text: str, known: Mapping[str, Any]) -> bool:
 
 
 def is_stated(reason: str | None) -> bool:
-    """Whether a reason has a visible character."""
+    """Whether a reason or a comment has a visible character."""
     return any(character.isprintable() and not character.isspace() for character in reason or "")
 
 
@@ -188,12 +188,19 @@ def demand(
     now: datetime | None = None,
 ) -> None:
     """Raise Refused (403) unless the conditions are met."""
+    explanation = explain_conditions(approvals)
     try:
-        reason = "" if met(approvals, permit, reviewer, given, now) else "none of the approval conditions were met"
+        if met(approvals, permit, reviewer, given, now):
+            return
+        reason = explanation or "none of the approval conditions were met"
     except Refused as refused:
-        reason = refused.message
-    if reason:
-        raise Refused(403, f"approval conditions not satisfied for template {template}: {reason}")
+        reason = f"{explanation} ({refused.message})" if explanation else refused.message
+    raise Refused(403, f"approval conditions not satisfied for template {template}: {reason}")
+
+
+def explain_conditions(approvals: Manifest) -> str:
+    """The author's messages for the conditions. Empty if there are none."""
+    return "; or: ".join(message.strip().removesuffix(".") for message in approvals.get("conditionMessages") or ())
 
 
 def check_rules(approvals: Manifest, permit: Manifest, reviewer: Manifest, now: datetime) -> None:
@@ -220,7 +227,7 @@ def _check_without_reviewer(approvals: Manifest, permit: Manifest, template: str
     bindings = _bindings(permit, None, permit["status"].get("grants") or (), now)
     del bindings["reviewer"]
     if (conditions := approvals.get("conditions")) and all(_fails(text, bindings) for text in conditions):
-        raise Refused(403, f"none of the approval conditions of template {template} can be true")
+        raise Refused(403, explain_conditions(approvals) or f"none of the approval conditions of template {template} can be true")
 
 
 def recheck(permit: Manifest) -> None:

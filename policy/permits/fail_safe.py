@@ -119,6 +119,31 @@ def timers_of(intent: Intent) -> frozenset[Key]:
     return frozenset(Ref.of(job).key for group in intent.groups if group.name == GROUP_NAME for job in group.rendered)
 
 
+def timer_note(status: Manifest) -> str:
+    """The sentence that a reviewer reads in place of the timers. Empty for a permit without `failSafe`."""
+    if all(group.get("name") != GROUP_NAME for group in _groups(status)):
+        return ""
+    return f"A timer makes Kubernetes revoke the access {DELAY} seconds after its end, even if Copyhold is down."
+
+
+def without_timers(status: Manifest) -> Manifest:
+    """The status for display. A timer stays in the preview only if it cannot be applied."""
+    timers = {Ref.of(job).key for group in _groups(status) if group.get("name") == GROUP_NAME for job in group["targets"]}
+    if not timers:
+        return status
+
+    def is_shown(row: Manifest) -> bool:
+        key = Key(row.get("group") or "", row["kind"], row.get("namespace") or "", row["name"])
+        return key not in timers or bool(row.get("message"))
+
+    request = status["request"] | {"resources": [group for group in _groups(status) if group.get("name") != GROUP_NAME]}
+    return status | {"request": request, "preview": list(filter(is_shown, status.get("preview") or ()))}
+
+
+def _groups(status: Manifest) -> Sequence[Manifest]:
+    return (status.get("request") or {}).get("resources") or ()
+
+
 def armed(intent: Intent, jobs: Mapping[str, Manifest], until: datetime, now: datetime) -> Intent:
     """The snapshot with the TTLs and the owner references. `jobs` are the live timers, by namespace."""
 

@@ -17,7 +17,7 @@ from policy.permits.request import UserRequest, illegal, unsupported
 from policy.permits.schedule import UNDECIDED, deadline, is_old_denial, rules_of
 from policy.permits.snapshot import Snapshot
 from policy.permits.status_patch import adjust
-from policy.permits.terms import check_approval, counting, quorum
+from policy.permits.terms import check_approval, check_comment, counting, quorum
 from policy.permits.transition import Change, Transition
 
 _CLEARED = "earlier approvals do not count, because they are too old or for another digest, or the template was changed"
@@ -63,6 +63,7 @@ def _apply_adjustments(ask: UserRequest) -> Manifest:
 def _add_approval(ask: UserRequest, status: Manifest) -> Change:
     request, permit = status["request"], ask.permit | {"status": status}
     check_approval(permit, ask.present, ask.actor, ask.now)
+    check_comment(request, ask.present, ask.wish.message)
     standing, required = counting(permit, ask.present, ask.now), quorum(request, ask.present)
     others = [each for each in standing if not may_be_same(each["reviewer"], ask.actor)]
     if len(others) < len(standing) < required:  # a repeated approval completes a review whose quorum was lowered again

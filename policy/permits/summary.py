@@ -6,6 +6,7 @@ from itertools import accumulate
 from apis.copyhold.permitstatus import ActorType, Phase
 from apis.meta import Manifest
 from policy.kube.canonical import canonical
+from policy.permits.fail_safe import without_timers
 from policy.permits.reasons import OUTCOMES, TransitionReason, approved_by
 from policy.permits.schedule import active_of, time_limit
 from policy.permits.sessions import session_warning
@@ -42,7 +43,7 @@ def summarize(permit: Manifest, transition: Manifest) -> Manifest:
         "approvers": _approvers(trail, status),
         "roles": [_role(role) for role in status.get("roles") or ()] if current else None,
         "grants": list(status.get("grants") or ()) if current else None,
-        "kinds": _kinds(request) if current else None,
+        "kinds": _kinds(without_timers(status)["request"]) if current else None,
         "start": start or request.get("startTime"),
         "end": end,
     } | _findings(status, transition)

@@ -12,7 +12,7 @@ from apis.copyhold.permitstatus import ActorType
 from apis.meta import Manifest
 from policy.kube.timestamps import format_time, later, parse_time
 from policy.permits.actors import SYSTEM
-from policy.permits.approvals import check_rules, required_approvals
+from policy.permits.approvals import check_rules, is_stated, required_approvals
 from policy.permits.errors import Refused
 from policy.permits.schedule import good_until, time_limit
 
@@ -40,6 +40,17 @@ def check_approval(permit: Manifest, present: Manifest | None, reviewer: Manifes
             "request a new permit",
         ) from None
     check_limits(permit, present)
+
+
+def check_comment(request: Manifest, present: Manifest | None, comment: str | None) -> None:
+    """Raise Refused (422) if an approval lacks a required comment. An automatic approval always has one."""
+    is_required = any((terms.get("approvals") or {}).get("requireComment") for terms in (request, present or {}))
+    if is_required and not is_stated(comment):
+        raise Refused(
+            422,
+            f"status.review.message: template {request['template']['name']} requires a comment with each approval: "
+            "add one, or use --message",
+        )
 
 
 def check_limits(permit: Manifest, present: Manifest | None) -> None:
@@ -129,6 +140,7 @@ def objection(permit: Manifest, present: Manifest) -> str:
 def _refusal(permit: Manifest, present: Manifest | None, approval: Manifest) -> str:
     try:
         check_approval(permit, present, approval["reviewer"], parse_time(approval["time"]))
+        check_comment(permit["status"]["request"], present, approval.get("message"))
     except Refused as refused:
         return refused.message
     return ""

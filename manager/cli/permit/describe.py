@@ -17,6 +17,7 @@ from policy.kube.conditions import ready_of
 from policy.permits.access import access_of, namespaces_of
 from policy.permits.exceptions import NEEDS_CONTROLLER
 from policy.permits.excess import excess_of
+from policy.permits.fail_safe import timer_note, without_timers
 from policy.permits.grants import amounts_to_all
 from policy.permits.period import period_of
 from policy.permits.remains import titles
@@ -178,7 +179,7 @@ def _added_grants(status: Manifest) -> Iterator[StyledLine]:
 
 
 def _manifests(status: Manifest) -> Iterator[StyledLine]:
-    groups = (status.get("request") or {}).get("resources") or ()
+    groups = (without_timers(status).get("request") or {}).get("resources") or ()
     if groups:
         yield StyledLine("manifests", "bold")
     for group in groups:
@@ -194,7 +195,7 @@ def _policy(policy: Manifest) -> str:
 
 
 def _preview(status: Manifest) -> Iterator[StyledLine]:
-    rows = status.get("preview") or ()
+    rows = without_timers(status).get("preview") or ()
     if rows:
         yield StyledLine("preview", "bold")
     for row in rows:
@@ -209,6 +210,8 @@ def _preview(status: Manifest) -> Iterator[StyledLine]:
         yield from (StyledLine(f"            {text}", "bold yellow") for text in row.get("overrides") or ())
     if any(row.get("overrides") for row in rows):
         yield StyledLine(f"  {NEEDS_CONTROLLER}", "dim")
+    if note := timer_note(status):
+        yield StyledLine(f"  {note}")
 
 
 def _grants(status: Manifest) -> Iterator[StyledLine]:

@@ -68,7 +68,8 @@ def approve(
     from manager.cli.permit.wait import wait_for_decision
     from manager.permit_client import client
     from manager.permit_client.transition import request_transition
-    from manager.permits.status import approval_objection, count_approvals, digest_of, phase_of
+    from manager.permits.status import approval_objection, count_approvals, digest_of, phase_of, status_of
+    from policy.permits.schedule import rules_of
 
     changes = {"duration": duration, "keepFor": keep_for, "startTime": start}
 
@@ -87,9 +88,12 @@ def approve(
                     click.echo(f"with {field} {value}")
             if not confirm("Approve this?", yes=yes):
                 return USAGE
+            comment = message
+            if not comment and not yes and rules_of(status_of(found)).get("requireComment"):
+                comment = click.prompt("The template requires a comment", err=True)
             connection.paused()
             now = await request_transition(
-                connection, name, Phase.APPROVED, review={"digest": shown, "message": message}, request=changes
+                connection, name, Phase.APPROVED, review={"digest": shown, "message": comment}, request=changes
             )
             if phase_of(now) == Phase.REQUESTED:
                 click.echo(

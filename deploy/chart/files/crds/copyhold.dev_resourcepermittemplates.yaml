@@ -274,6 +274,10 @@ spec:
                       specifies it.
                     type: boolean
                     default: false
+                  requireComment:
+                    description: Whether each reviewer must add a comment to an approval, in `status.review.message`. A blank
+                      comment counts as none.
+                    type: boolean
                   requireReason:
                     description: Whether a permit must have a `spec.reason`. An empty or blank reason counts as none.
                     type: boolean
@@ -319,6 +323,17 @@ spec:
                       minLength: 1
                     maxItems: 16
                     minItems: 1
+                  conditionMessages:
+                    description: One message for each of the `conditions`, in the same order. The requester or reviewer reads
+                      them if none is true.
+                    type: array
+                    items:
+                      type: string
+                      pattern: \S
+                      maxLength: 256
+                      minLength: 1
+                    maxItems: 16
+                    minItems: 1
                 x-kubernetes-validations:
                 - fieldPath: .required
                   message: 'auto cannot be combined with more than one required approval: remove auto, or set required to
@@ -329,6 +344,11 @@ spec:
                   message: 'auto approves every request, so autoIf would have no effect: remove one of them'
                   reason: FieldValueForbidden
                   rule: '!has(self.auto) || !self.auto || !has(self.autoIf)'
+                - fieldPath: .conditionMessages
+                  message: 'conditionMessages needs one entry for each of the conditions, in the same order: add or remove
+                    a message'
+                  reason: FieldValueForbidden
+                  rule: '!has(self.conditionMessages) || (has(self.conditions) && size(self.conditionMessages) == size(self.conditions))'
               resources:
                 description: Groups of targets (the objects to apply). They are rendered once, before the approval, and only
                   that result is applied.
