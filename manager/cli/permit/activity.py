@@ -8,6 +8,7 @@ import click
 
 from apis.problems import Gone
 from manager.cli.common import FILE, in_loop
+from manager.cli.permit.filter_options import filter_options, filters_of
 from manager.cli.permit.options import DONE, Access, Named, everywhere_option, permit_command
 
 if TYPE_CHECKING:
@@ -27,11 +28,7 @@ if TYPE_CHECKING:
 )
 @click.option("--name", default="", metavar="NAME", help="The permit to use, if FILE contains several.")
 @everywhere_option
-@click.option("--user", "holder", default="", metavar="USER", help="Only access that this user requested or received.")
-@click.option("--approver", default="", metavar="USER", help="Only access that this user approved.")
-@click.option("--template", default="", metavar="NAME", help="Only permits of this template.")
-@click.option("--since", default="", metavar="TIME", help="The start of the period: a date, RFC 3339, or an age such as 30d.")
-@click.option("--until", default="", metavar="TIME", help="The end of the period. A date includes its whole day, in UTC.")
+@filter_options
 @click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True, help="The output format.")
 @permit_command
 def activity(
@@ -66,7 +63,7 @@ def activity(
     if permit is None or everywhere or any(filters.values()):
         if name or (permit is not None and not is_file(permit)):
             raise click.UsageError("NAME and FILE --name select one permit: remove the name, or use one of them without filters")
-        return review(access, permit, filters, log, output, everywhere=everywhere)
+        return review(access, permit, filters_of(filters), log, output, everywhere=everywhere)
     if name and not is_file(permit):
         raise click.UsageError(f"--name selects a permit in a file, but {permit} is no file: correct the path, or remove --name")
     found = _exported(permit, access.namespace, name) if is_file(permit) else in_loop(_fetch(access, permit))

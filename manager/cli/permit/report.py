@@ -1,10 +1,11 @@
 """`copyhold permit report`: list who had which access, and who approved it."""
 
-from datetime import UTC, datetime
+from dataclasses import replace
 
 import click
 
 from manager.cli.common import FILE, in_loop, say
+from manager.cli.permit.filter_options import filter_options, filters_of
 from manager.cli.permit.options import (
     DONE,
     FAILED,
@@ -20,12 +21,14 @@ from manager.cli.permit.options import (
 @click.command(cls=Named)
 @click.argument("files", type=FILE, nargs=-1, metavar="[FILE]...")
 @everywhere_option
-@click.option("--user", "holder", default="", metavar="USER", help="Only access that this user requested or received.")
-@click.option("--approver", default="", metavar="USER", help="Only access that this user approved.")
-@click.option("--template", default="", metavar="NAME", help="Only permits of this template.")
-@click.option("--since", default="", metavar="TIME", help="The start of the period: a date, RFC 3339, or an age such as 30d.")
-@click.option("--until", default="", metavar="TIME", help="The end of the period. A date includes its whole day, in UTC.")
-@click.option("--keys", type=FILE, metavar="FILE", help="A file with the public keys. Default: the keys in the cluster.")
+@filter_options
+@click.option(
+    "--keys",
+    type=FILE,
+    multiple=True,
+    metavar="FILE",
+    help="A file with the public keys. Can be repeated. Default: the keys in the cluster.",
+)
 @click.option(
     "-o", "--output", type=click.Choice(["text", "csv", "json"]), default="text", show_default=True, help="The output format."
 )
@@ -33,17 +36,14 @@ from manager.cli.permit.options import (
 @permit_command
 def report(
     access: Access,
+    /,
     files: tuple[str, ...],
     *,
     everywhere: bool,
-    holder: str,
-    approver: str,
-    template: str,
-    since: str,
-    until: str,
-    keys: str | None,
+    keys: tuple[str, ...],
     output: str,
     keys_namespace: str,
+    **flags: str,
 ) -> int:
     """List who had which access, why and when, and who approved it.
 
@@ -62,15 +62,11 @@ def report(
     from manager.cli.permit.report_table import report_table
     from manager.permit_client.report import Checker, build_report
     from manager.permit_client.report_formats import as_csv, as_document
-    from policy.permits.report import Filters, parse_period
 
-    try:
-        first, last = parse_period(since, until, datetime.now(UTC))
-    except ValueError as error:
-        raise click.UsageError(f"--{error}") from None
+    filters = filters_of(flags)
     sources = in_loop(read_sources(access, files, keys, keys_namespace, everywhere=everywhere))
-    namespace = "" if everywhere else sources.namespace
-    filters = Filters(namespace=namespace, user=holder, approver=approver, template=template, since=first, until=last)
+    namespace = sources.namespace
+    filters = replace(filters, namespace=namespace)
     check = Checker(frozenset(sources.keys.items()))
     built = build_report(((each, check(each)) for each in sources.permits), filters, sources.gaps)
     if output == "json":

@@ -25,22 +25,29 @@ class Sources:
 
 
 async def read_sources(
-    access: Access, files: Sequence[str], keys: str | None, keys_namespace: str, *, everywhere: bool
+    access: Access, files: Sequence[str], keys: Sequence[str], keys_namespace: str, *, everywhere: bool
 ) -> Sources:
     """The keys inside an export are used only if `keys` names it, because a forged export can contain forged keys."""
     read = cache(export.read)  # standard input can be read only once
-    if files:
-        sources = Sources(_latest(each for path in files for each in _exported(path, read(path))), access.namespace)
-    else:
-        sources = await _from_cluster(access, everywhere=everywhere)
+    sources = await read_permits(access, {path: read(path) for path in files}, everywhere=everywhere)
     if keys:
-        return replace(sources, keys=export.keys_in(read(keys), keys))
+        return replace(sources, keys={name: key for path in keys for name, key in export.keys_in(read(path), path).items()})
     try:
         async with access.connect() as connection:
             return replace(sources, keys=await cluster_keys(connection.cluster, keys_namespace))
     except Problem as problem:
         gap = f"The public keys cannot be read ({problem}). To verify the audit trails, pass --keys."
         return replace(sources, gaps=(*sources.gaps, gap))
+
+
+async def read_permits(access: Access, exports: Mapping[str, Sequence[Manifest]], *, everywhere: bool) -> Sources:
+    """The permits among the objects of these files, or else those of the cluster."""
+    if exports:
+        permits = (each for path, objects in exports.items() for each in _exported(path, objects))
+        sources = Sources(_latest(permits), access.namespace)
+    else:
+        sources = await _from_cluster(access, everywhere=everywhere)
+    return replace(sources, namespace="") if everywhere else sources
 
 
 async def _from_cluster(access: Access, *, everywhere: bool) -> Sources:
