@@ -37,6 +37,8 @@ READY := $(VENV)/.ready
 PYTEST = $(BIN)/python -m pytest -n $(WORKERS)
 # For repeatable results, sets iterate in a fixed order, and each real server runs one test at a time (see tests/tiers.py).
 REPEATABLE = PYTHONHASHSEED=0 $(PYTEST) --dist loadfile --no-loadscope-reorder --hypothesis-profile quick
+# Only the report of a failed run stays.
+REPORT := build/failed/$(shell date +%Y%m%d-%H%M%S).xml
 
 .DEFAULT_GOAL := help
 .PHONY: help setup check format test e2e soak bench crds chart docs site dist image publish facts up lock realserver clean
@@ -77,10 +79,12 @@ format: $(READY) ## Format the code and apply ruff's fixes
 	$(BIN)/ruff check --fix .
 
 test: bytecode ## Run the quick tests, which need only Python
-	$(REPEATABLE) --tier test $(ARGS) $(TESTS)
+	$(REPEATABLE) --junitxml=$(REPORT) --tier test $(ARGS) $(TESTS)
+	@rm -f $(REPORT)
 
 e2e: bytecode programs ## Run the tests that need the real control plane, helm or Chromium, and the slower scenarios
-	$(REPEATABLE) --tier e2e $(ARGS) $(TESTS)
+	$(REPEATABLE) --junitxml=$(REPORT) --tier e2e $(ARGS) $(TESTS)
+	@rm -f $(REPORT)
 
 soak: bytecode $(if $(filter-out node,$(or $(AREA),all)),soak-programs,programs) ## Run the long tests of all areas, or of one with AREA=permits
 	@$(BIN)/python -m tests.soak "$(AREA)" -n $(WORKERS) $(ARGS) $(TESTS)

@@ -51,7 +51,7 @@ class AppliedPolicy(Ruled):
     model_config = ConfigDict(extra="allow")
 
     creation: str | None = None
-    """`Owner` or `Merge`."""
+    """`Owner`, `Merge` or `TakeOver`."""
     protect: bool | None = None
     """Whether the target is protected."""
     force: bool | None = None

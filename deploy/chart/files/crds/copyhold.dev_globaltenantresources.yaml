@@ -1292,7 +1292,7 @@ spec:
                           x-kubernetes-preserve-unknown-fields: true
                           properties:
                             creation:
-                              description: '`Owner` or `Merge`.'
+                              description: '`Owner`, `Merge` or `TakeOver`.'
                               type: string
                             protect:
                               description: Whether the target is protected.
