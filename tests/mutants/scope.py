@@ -68,6 +68,7 @@ SCOPE = {
     "policy.ssa.hand_over": "*",
     "policy.ssa.overriding": "*",
     "policy.ssa.baseline_values": "*",
+    "policy.ssa.shared_fields": "*",
     "policy.plan.writing.overrides": "*",
     "policy.plan.ownership.takeovers": "may_be_taken previous_roles unfinished was_taken",
     "policy.plan.ownership.returning": "*",
