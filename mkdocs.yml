@@ -56,6 +56,7 @@ nav:
       - guides/status.md
       - guides/recipes.md
       - guides/rollouts.md
+      - guides/emergency-access.md
       - guides/use-permits.md
       - guides/exceptions.md
       - guides/audit.md

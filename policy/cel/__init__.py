@@ -4,6 +4,7 @@
     program.evaluate({"object": {"spec": {"replicas": 5}}})
 
 Text -> `parse` -> tree -> `check` -> types and meanings -> `compiler` -> closures. The function libraries are in `ext`.
+`cel.@block` is not implemented, because only optimisers generate it.
 """
 
 from policy.cel.budget import LIMIT, Budget
