@@ -1,4 +1,13 @@
-"""Judges the health of a live object for `policy.wait`. The rules of built-in kinds follow kstatus (docs/reference/health.md)."""
+"""Judges the health of a live object for `policy.wait`. The rules of built-in kinds follow kstatus (docs/reference/health.md).
+
+They differ from kstatus on purpose:
+
+- A running Job is Progressing, and a failed Pod is Unhealthy.
+- A deadline that a Deployment exceeded before the last apply is Progressing, because the status keeps it briefly after a revert.
+- An unschedulable Pod stays Progressing, because an autoscaler may add a node.
+- Without `observedGeneration`, that of the Ready condition counts.
+- `Stalled` takes precedence over `Reconciling`, and init containers count as containers.
+"""
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
