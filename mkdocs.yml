@@ -54,9 +54,11 @@ nav:
       - guides/uninstall.md
       - guides/apply.md
       - guides/status.md
-      - guides/recipes.md
+      - guides/copy-secret.md
+      - guides/baseline.md
       - guides/rollouts.md
       - guides/emergency-access.md
+      - guides/recipes.md
       - guides/use-permits.md
       - guides/exceptions.md
       - guides/audit.md

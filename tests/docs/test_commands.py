@@ -32,7 +32,8 @@ NOT_RUN = (
 """Commands that take minutes or run these tests. The test only checks that they exist."""
 
 # tests/node/test_tutorial.py runs the Helm tutorial, which needs a real control plane. test_recipes.py runs the recipes.
-RUN = [page for page in PAGES if list(steps(page.read_text())) and page.name not in ("helm-install.md", "recipes.md")]
+RUN_ELSEWHERE = ("helm-install.md", "recipes.md", "copy-secret.md", "baseline.md")
+RUN = [page for page in PAGES if list(steps(page.read_text())) and page.name not in RUN_ELSEWHERE]
 
 
 def test_readme_has_commands() -> None:

@@ -12,7 +12,43 @@ from tests.support.api import ref
 from tests.support.stage import RBAC
 from tests.support.workloads import deployment, job
 
-PAGE = (DOCS / "guides/recipes.md").read_text()
+PAGE = "".join((DOCS / "guides" / name).read_text() for name in ("copy-secret.md", "recipes.md"))
+
+CLAIMS = r"""
+```console
+$ kubectl patch deployment cart -n shop -p '{"spec": {"template": {"metadata":
+    {"annotations": {"example.org/settings": "sha256-1818b6d5"}}}}}'
+$ kubectl get deployment cart -n shop \
+    -o jsonpath={.spec.template.metadata.annotations}
+{"example.org/settings":"sha256-4367e589"}
+$ kubectl patch configmap settings -n platform \
+    -p '{"binaryData": {"logo": "/w=="}}'
+$ kubectl get deployment cart -n shop \
+    -o jsonpath={.spec.template.metadata.annotations}
+{"example.org/settings":"sha256-be5f2ddc"}
+```
+```console
+$ kubectl patch deployment web -n shop \
+    -p '{"spec": {"template": {"metadata": {"labels": {"tier": "front"}}}}}'
+$ kubectl create pdb team -n shop --selector=tier=front --min-available=2
+$ kubectl wait pdb/web-default -n shop --for=delete
+```
+```console
+$ kubectl patch pdb team -n shop -p '{"spec": {"selector": {
+    "matchExpressions": [
+    {"key": "app", "operator": "NotIn", "values": ["web", "cart"]}]}}}'
+$ kubectl wait pdb/web-default -n shop --for=create
+$ kubectl patch pdb team -n shop -p '{"spec": {"selector": {
+    "matchExpressions": [
+    {"key": "app", "operator": "In", "values": ["web", "cart"]}]}}}'
+$ kubectl wait pdb/web-default -n shop --for=delete
+$ kubectl patch pdb team -n shop -p '{"spec": {"selector": null}}'
+$ kubectl wait pdb/web-default -n shop --for=create
+$ kubectl patch pdb team -n shop -p '{"spec": {"selector": {}}}'
+$ kubectl wait pdb/web-default -n shop --for=delete
+```
+"""
+"""Checks the prose: the digest after an undo and for `binaryData`, and each form of selector in a team's own budget."""
 
 APPLICATION = [
     ref("v1", "Namespace", "gateway"),
@@ -29,10 +65,15 @@ APPLICATION = [
 
 
 def follow_recipes(terminal):
-    """Run every command of the page, and then delete the parents with the permissions that they have."""
+    """Run every command of the pages, and then delete the parents with the permissions that they have."""
     (terminal.folder / "deploy.yaml").write_bytes(b"\n---\n".join(map(orjson.dumps, APPLICATION)) + b"\n")
-    [steps] = sections(PAGE, whole=True)
+    [steps] = sections(PAGE + CLAIMS, whole=True)
+    created = set()
     for step in steps:
+        if isinstance(step, Step) and step.command.startswith("kubectl create namespace "):
+            if step.command in created:  # each page creates the namespaces that it needs
+                continue
+            created.add(step.command)
         terminal.run(step)
     terminal.run(Step("kubectl wait gtr --all --for=condition=Ready", (), 0))
     terminal.run(Step("kubectl delete gtr --all", (), 0))
@@ -46,6 +87,14 @@ def test_the_recipes_work_on_the_embedded_cluster(environment, tmp_path):
     with closing(Terminal(tmp_path, environment, tmp_path)) as terminal:
         terminal.run(Step("copyhold up", (), 0))
         follow_recipes(terminal)
+
+
+@pytest.mark.soak
+def test_the_baseline_guide_works_on_an_empty_cluster(environment, tmp_path):
+    [steps] = sections((DOCS / "guides/baseline.md").read_text(), whole=True)
+    with closing(Terminal(tmp_path, environment, tmp_path)) as terminal:
+        for step in (Step("copyhold up", (), 0), *steps):
+            terminal.run(step)
 
 
 def test_lines_of_code_have_fewer_than_eighty_characters():
