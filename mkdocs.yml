@@ -28,6 +28,13 @@ not_in_nav: /adr/0*.md
 
 nav:
   - Home: index.md
+  - Tasks:
+      - guides/copy-secret.md
+      - guides/baseline.md
+      - guides/rollouts.md
+      - guides/emergency-access.md
+      - guides/exceptions.md
+      - guides/audit.md
   - Tutorials:
       - tutorials/first-globaltenantresource.md
       - tutorials/first-permit.md
@@ -54,14 +61,8 @@ nav:
       - guides/uninstall.md
       - guides/apply.md
       - guides/status.md
-      - guides/copy-secret.md
-      - guides/baseline.md
-      - guides/rollouts.md
-      - guides/emergency-access.md
       - guides/recipes.md
       - guides/use-permits.md
-      - guides/exceptions.md
-      - guides/audit.md
       - guides/permit-activity.md
       - guides/replace-signing-key.md
       - guides/console.md
