@@ -1,4 +1,7 @@
-"""The rules for the fields that a copy does not inherit from its source. docs/reference/copies.md lists the same rules."""
+"""The rules for the fields that a copy does not inherit from its source. docs/reference/copies.md lists the same rules.
+
+References are kept: a claim's `dataSource` must exist beside the copy, and an ingress controller may refuse a repeated host.
+"""
 
 import re
 from collections.abc import Callable, Collection, Iterator

@@ -1,4 +1,7 @@
-"""The settings that controllers publish for the commands, and how those of several controllers are combined."""
+"""The settings that controllers publish for the commands, and how those of several controllers are combined.
+
+`--helm` and `--chart-address` are left out, so that a cluster cannot choose a program or a network on a user's machine.
+"""
 
 import re
 from collections.abc import Mapping, Sequence

@@ -1,4 +1,7 @@
-"""Decides which parents this replica reconciles and for how long: all of them, or those of the shards whose Leases it holds."""
+"""Decides which parents this replica reconciles and for how long: all of them, or those of the shards whose Leases it holds.
+
+With the default timings, an idle replica with all four shards sends about 40 Lease writes and 20 reads a minute.
+"""
 
 from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext

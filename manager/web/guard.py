@@ -1,4 +1,7 @@
-"""Admits only the browser that opened the printed address, and only requests that the console's own pages make."""
+"""Admits only the browser that opened the printed address, and only requests that the console's own pages make.
+
+The check of `Host` prevents DNS rebinding.
+"""
 
 import secrets
 import string

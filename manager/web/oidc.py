@@ -1,4 +1,7 @@
-"""The authorization code flow of OpenID Connect, with PKCE. No error quotes a token or another credential."""
+"""The authorization code flow of OpenID Connect, with PKCE. No error quotes a token or another credential.
+
+The client secret alone obtains no user's token: the code is sent to the console's address, and PKCE binds it to one sign-in.
+"""
 
 import asyncio
 import hashlib

@@ -1,6 +1,7 @@
 """Timestamps and durations with nanosecond precision: parsing, formatting, range checks and date components.
 
 Ranges and formats are those of cel-go: a timestamp is in the years 1 to 9999, and a duration fits in 64 bits of nanoseconds.
+Unlike in Kubernetes, the components of a date fail in a time zone where it is after the year 9999.
 """
 
 import re

@@ -1,6 +1,11 @@
 """Reads the status of a kind without a rule of its own, by the conventions that most controllers follow.
 
 Unhealthy halts a rollout at once. A state that is usual while an object starts, or that a retry may end, is Progressing.
+
+docs/reference/health.md compares the verdicts with Argo CD's samples. For 115 common kinds, 9 of 154 Degraded samples pass, and
+4 of 152 Healthy ones do not. These are the kinds of the Gateway API, Argo, cert-manager, Cluster API, CloudNativePG, Contour,
+Crossplane, Elastic, External Secrets, Flagger, Flux, Grafana, Istio, Karpenter, KEDA, Keycloak, Knative, KServe, Kyverno,
+MariaDB, OLM, OpenShift, OpenTelemetry, Prometheus, RabbitMQ, Sealed Secrets, Strimzi, Upbound, volume snapshots and Zalando.
 """
 
 import re

@@ -1,4 +1,7 @@
-"""The lines of a chat message, independent of the service. A plain `str` is Copyhold's own text, and has no markup."""
+"""The lines of a chat message, independent of the service. A plain `str` is Copyhold's own text, and has no markup.
+
+The text of users is escaped and shortened, but a chat client may still link a bare host name.
+"""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,6 +1,7 @@
 """Formats a chat message as an Adaptive Card for the webhooks of Microsoft Teams.
 
 The text of users is in TextRuns, which have no Markdown. They do have `{{DATE()}}` and `{{TIME()}}`, and Teams adds `<at>`.
+Microsoft Graph lists the IDs of a team's tags. Tags do not work through Microsoft 365 connectors.
 """
 
 from collections.abc import Sequence
