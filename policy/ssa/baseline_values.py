@@ -3,7 +3,7 @@
     overridden.copyhold.dev/<uid>: [["<the parent's UID>", ["f:spec", "f:hard", "f:pods"], "10"]]
 
 The permit records the values that it replaces. The parent records those that it leaves out of an apply, and its record wins.
-The value null means that the parent no longer renders the field.
+The value null means that the parent no longer renders the field. The UID is empty for the value of any other client.
 """
 
 from collections.abc import Iterable, Mapping
@@ -20,6 +20,9 @@ from policy.ssa.payload import identity_only
 
 Values = dict[tuple[str, Field], Any]
 """By the UID of the parent and the field."""
+
+CLIENT = ""
+"""In place of the UID, for a field that no parent has applied."""
 
 
 def value_at(manifest: Manifest, field: Field) -> Any:

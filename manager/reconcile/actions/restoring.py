@@ -24,7 +24,7 @@ async def restore(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     with suppress(Invalid):  # a claim cannot shrink, for example; the permit must still end, and the parent reports the field
         for parent in parents:
             decision = await _return_fields(cluster, owner, decision, parent.manager)
-        if not parents and (mine := live.held_by(owner.manager)):
+        if mine := live.held_by(owner.manager):
             operations = restoring_patch(decision.item, await _read_unchanged(cluster, owner, decision), mine)
             decision = await patch(cluster, owner, decision, operations) or decision
     return decision

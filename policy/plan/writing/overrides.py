@@ -10,6 +10,7 @@ from policy.plan.messages.failures import some
 from policy.plan.ownership.exceptions import may_have_exceptions, overridable
 from policy.plan.writing.write_options import PreparedApply, records_added_fields
 from policy.ssa.baseline_values import (
+    CLIENT,
     Values,
     owned_fields,
     recorded_values,
@@ -26,6 +27,7 @@ from policy.ssa.payload import Desired
 from policy.ssa.shared_fields import shared_fields, with_shared_fields, without_later_owners
 from policy.ssa.simulate import replacement_patch
 from policy.ssa.transfer import rendered
+from policy.ssa.writers import clients
 
 
 def concerns_exception(decision: Decision, owner: Owner) -> bool:
@@ -59,7 +61,7 @@ def _active(item: Item) -> list[Holding]:
 
 
 def _replaced_values(item: Item, desired: Desired, owner: Owner, found: Manifest) -> Values:
-    """The parents' values of a permit's fields. Those that are overridden already are only in the records."""
+    """The earlier values of a permit's fields. Those that are overridden already are only in the records."""
     live = summarize(found)
     parents = overridable(item.key, live)
     permits = (*(override.hold for override in item.overrides), live.held_by(owner.manager))
@@ -68,7 +70,8 @@ def _replaced_values(item: Item, desired: Desired, owner: Owner, found: Manifest
     changed = changed_fields(found, desired, fields)
     for parent in parents:
         values |= {(parent.parent, field): value_at(found, field) for field in changed & owned_fields(found, [parent])}
-    return values
+    of_clients = fields_of(*clients(found)) - owned_fields(found, live.holdings)
+    return values | {(CLIENT, field): value_at(found, field) for field in changed & of_clients}
 
 
 def _check_alone(item: Item, found: Manifest, fields: Fields) -> None:
@@ -99,8 +102,11 @@ def restoration(item: Item, owner: Owner, found: Manifest, parent: str) -> Manif
 
 
 def restoring_patch(item: Item, found: Manifest, mine: Holding) -> list[Manifest]:
-    """The patch that restores the values from before the permit, in an object that its parents have left."""
-    recorded = recorded_values(found, [mine], _ending_fields(item, found, mine))
+    """The patch that restores the values from before the permit: those of clients, or all if the parents have left."""
+    parents = overridable(item.key, summarize(found))
+    recorded = recorded_values(found, [mine], _ending_fields(item, found, mine) - owned_fields(found, parents))
+    if parents:
+        recorded = {(uid, field): value for (uid, field), value in recorded.items() if uid == CLIENT}
     restored = with_values(found, {field: value for (_, field), value in recorded.items() if value is not None})
     return pinned(found, replacement_patch(found, restored))
 

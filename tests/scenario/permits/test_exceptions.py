@@ -231,3 +231,21 @@ def test_a_field_that_the_tenant_had_before_the_permit_stays(permits):
     it.stage.api.apply(quota(permits.home, services="3"), manager="tenant").expect(200)
     expire(permits, given(permits, it.offer("same", pods="50", services="3")))
     it.has(pods="10", services="3")
+
+
+@pytest.mark.essential
+def test_a_replaced_value_of_another_client_returns_too(permits):
+    it = Baseline(permits, protection="Fields")
+    it.stage.api.merge_patch(it.quota, {"spec": {"hard": {"secrets": "5", "services": "3"}}}).expect(200)
+    template = it.offer("all", pods="50", secrets="70", services="30")
+    with it.watching() as versions:
+        first = given(permits, template)
+        assert ".spec.hard.secrets, overrides another client" in str(first["status"]["preview"])
+        it.render(quota(pods="10", services="30"))
+        it.reports("Overridden")
+        second = overlap(permits, it.manager, template, first)
+        pass_time(it.manager, minutes=5)
+        ends(permits, first)
+        expire(permits, second)
+        it.has(pods="10", secrets="5", services="30")
+    assert versions("secrets") == ("5", "70", "5")
