@@ -6,6 +6,7 @@ from enum import StrEnum
 
 from apis.meta import Manifest
 from manager.permit_client.trail import check_entries
+from manager.permits.signing.verify import lacks_only_keys
 from manager.permits.status import place_of
 from policy.permits.report import Filters, Row, row_of
 from policy.plan.messages.failures import counted
@@ -14,6 +15,7 @@ RETENTION = (
     "Permits past their keepFor are deleted, and are missing unless you read them from an export. "
     "Without keepFor, a permit is deleted when it ends."
 )
+UNKNOWN_KEY = "an unknown key signed it: if the keys were replaced, run `copyhold permit report --keys REPLACED --keys CURRENT`"
 OTHER_NAMESPACES = (
     "Access from the permits of other namespaces is missing, because you may not list them across the cluster. "
     "Ask for a ClusterRoleBinding to copyhold-auditor."
@@ -51,7 +53,7 @@ class Checker:
         except (AttributeError, LookupError, TypeError, ValueError):
             return Checked(None, Trail.FAILED, "its spec or status is damaged, so it is not listed: use another export of it")
         if errors:
-            return Checked(row, Trail.FAILED, str(errors[0]))
+            return Checked(row, Trail.FAILED, UNKNOWN_KEY if lacks_only_keys(permit, dict(self.keys)) else str(errors[0]))
         return Checked(row, Trail.VERIFIED if self.keys else Trail.UNCHECKED)
 
 

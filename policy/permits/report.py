@@ -9,6 +9,7 @@ from apis.meta import RBAC, Manifest, Ref
 from policy.kube.timestamps import EARLIEST, LATEST, later, parse_time
 from policy.permits.access import access_of, namespaces_of
 from policy.permits.excess import Excess, excess_of
+from policy.permits.fail_safe import without_timers
 from policy.permits.grantees import is_grantee
 from policy.permits.grants import ANYBODY
 from policy.permits.period import period_of
@@ -42,9 +43,9 @@ class Row:
 
     @property
     def holders(self) -> list[str]:
-        """The subjects for display. A permit without RBAC permissions has only its requester."""
+        """The subjects for display. Other objects than roles and bindings count for the requester."""
         names = ["unknown subjects" if each == ANYBODY else each.removeprefix("User/") for each in self.subjects]
-        return names or [self.requester]
+        return list(dict.fromkeys([self.requester, *names])) if self.objects or not names else names
 
 
 def row_of(permit: Manifest) -> Row | None:
@@ -55,9 +56,11 @@ def row_of(permit: Manifest) -> Row | None:
         return None
     begun = [each for each in status["transitions"] if each["reason"] == TransitionReason.ACTIVATION_BEGUN][-1]
     grants = [*(status.get("grants") or ()), *(active_of(status).get("addedGrants") or ())]
-    targets = [Ref.of(target).key for group in status["request"]["resources"] for target in group["targets"]]
+    targets = [Ref.of(target).key for group in without_timers(status)["request"]["resources"] for target in group["targets"]]
     objects = [key for key in targets if key.group != RBAC] if grants else targets
     places = [{"namespace": key.name if key.kind == "Namespace" else key.namespace} for key in objects]
+    # Every ServiceAccount may read some URLs, so each permit for a workload would otherwise be cluster-wide.
+    places += [grant for grant in grants if not grant.get("nonResourceURLs")]
     return Row(
         namespace=str(metadata["namespace"]),
         name=str(metadata["name"]),
@@ -68,7 +71,7 @@ def row_of(permit: Manifest) -> Row | None:
         roles=[str(role) for role, _ in access_of(permit).roles],
         objects=list(map(str, objects)),
         risks=risks_of(grants),
-        where=list(map(str, namespaces_of([*grants, *places]))),
+        where=list(map(str, namespaces_of(places))),
         reason=str(spec.get("reason") or ""),
         approvers=list(map(str, summarize(permit, begun)["approvers"])),
         phase=str(status["phase"]),

@@ -11,9 +11,11 @@ from rich.cells import cell_len
 from apis.meta import Manifest
 from manager.cli.permit.describe import whole
 from manager.cli.permit.table import table
+from manager.permit_client.report import Checker
 from manager.permits.export import bundle
 from manager.permits.signing import ed25519
 from policy.permits import manager_steps
+from policy.permits.report import row_of
 from tests.manager.cli.permit.fake_cluster import Open, call, keys
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.policy.permits.test_excess import widened
@@ -121,3 +123,18 @@ def test_show_starts_with_the_role_and_has_the_real_end() -> None:
     lines = [line.text for line in whole(life.permit, life.now + timedelta(days=1))]
     assert [line.split()[0] for line in lines[1:6]] == ["role", "risk", "where", "finding", "sessions"]
     assert "  active     from 2026-03-01T12:00:04Z until 2026-03-01T12:00:07Z" in lines
+
+
+def test_a_permit_for_a_workload_names_its_requester_and_is_not_cluster_wide() -> None:
+    permit = Life().active().permit
+    workload = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web", "namespace": "solar"}}
+    permit["status"]["request"]["resources"] = [{"targets": [workload]}]
+    permit["status"]["grants"] = [{"subject": "ServiceAccount/solar/default", "verbs": ["get"], "nonResourceURLs": ["/openid"]}]
+    row = row_of(permit)
+    assert (row.where, row.holders) == (["solar"], ["alice", "ServiceAccount/solar/default"])
+
+
+def test_an_unknown_key_names_the_flags_for_both_sets() -> None:
+    life = Life().active()
+    other_keys = frozenset(("other", key) for key in life.public.values())
+    assert "--keys REPLACED --keys CURRENT" in Checker(other_keys)(life.permit).error
