@@ -182,6 +182,9 @@ async def _role_change(session: Session, planner: Planner, parents: Sequence[Par
         for key, manifest in output.objects.items()
         if key not in wanted and not await planner.reader.get(SERVICE_ACCOUNTS, key.namespace, key.name, metadata=True)
     ]
+    for account in accounts:  # an existing one may have hand-written roles
+        if gap := output.gaps.get(Identity(account.key.namespace, account.key.name)):
+            raise Invalid(Reason.INVALID, gap)
     # The notes do not apply: the command deletes obsolete roles, and its plan names what is unknown.
     warnings = list(dict.fromkeys(output.warnings))
     return RoleChange(live, live | interim, wanted, role_writes(live, interim), accounts, warnings)

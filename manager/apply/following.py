@@ -13,7 +13,7 @@ from policy.plan.writing.backoff import FORBIDDEN_CAP
 FIRST_DELAY = 0.05
 LONGEST_DELAY = 1.0
 PATIENCE = 5.0
-"""Seconds for which a failure or a wait must last. The status may be older than a new role or a confirmation."""
+"""Seconds for which a failure or a wait must stay the same. The status may be older than a new role or a confirmation."""
 
 _RETRY = Outcome(State.WORKING, "its last attempt has failed, and the controller will try again")
 _ENDED = {State.READY, State.DELETED}
@@ -36,6 +36,7 @@ async def follow(
     started = last_progress = monotonic()
     delay = FIRST_DELAY
     while True:
+        earlier = list(outcomes)
         for position, parent in enumerate(parents):
             if outcomes[position].state in _ENDED:
                 continue
@@ -48,7 +49,7 @@ async def follow(
             outcomes[position] = outcome
 
         states = {outcome.state for outcome in outcomes} - _ENDED
-        if not states & _STOPPED or states & {State.UNOBSERVED, State.WORKING}:
+        if outcomes != earlier or not states & _STOPPED or states & {State.UNOBSERVED, State.WORKING}:
             last_progress = monotonic()
         elif monotonic() - last_progress >= PATIENCE:
             return outcomes

@@ -49,8 +49,9 @@ class RbacOutput:
 
     objects: dict[Key, Manifest] = field(default_factory=dict)
     warnings: list[str] = field(default_factory=list)
-    notes: list[str] = field(default_factory=list)  # the warnings about obsolete roles and an unknown tenancy
     without_status: bool = False  # the inventory of some parent is unknown
+    notes: list[str] = field(default_factory=list)  # the warnings about obsolete roles and an unknown tenancy
+    gaps: dict[Identity, str] = field(default_factory=dict)  # by ServiceAccount, one of `Needs.gaps`
 
 
 def takes(manifest: Manifest) -> bool:
@@ -202,6 +203,8 @@ class _Builder:
         for manifest in (*objects, *([watch] if watch else [])):
             self._print(manifest)
         self._warn(subject, *found.warnings)
+        if found.gaps:
+            self.output.gaps[identity] = f"{subject}: {found.gaps[0]}"
         await self._warn_of_obsolete(subject, name)
 
     def _print(self, manifest: Manifest) -> None:

@@ -80,6 +80,7 @@ class Needs:
     permissions: set[Permission] = field(default_factory=set)
     resources: set[tuple[str, str]] = field(default_factory=set)
     warnings: list[str] = field(default_factory=list)
+    gaps: list[str] = field(default_factory=list)  # those of the warnings that make the parent fail without other roles
 
 
 def targets_of(group: Group) -> Iterator[Manifest]:
@@ -301,6 +302,7 @@ class _Collector:
                 cause = f"the roleRef of a {target.kind[1]} is not written literally"
                 remedy = f"list the roles that it may name in metadata.annotations, as in `{BIND_ROLES}: view,edit`"
                 self._warn(target.place, f"{cause}, and the ServiceAccount needs bind on each possible role: {remedy}")
+                self.found.gaps.append(self.found.warnings[-1])
 
     def _listed_roles(self, binding: _Target) -> tuple[str, ...]:
         listed = self.outline.bind_roles
@@ -335,7 +337,7 @@ class _Collector:
         if any(each.verb == "bind" and not each.name for each in permissions):
             self._warn("", "the output has the verb bind without resourceNames, which can grant any role: review it")
         used = self.found.resources & {(each.group, each.resource) for each in permissions}
-        return Needs(permissions, used, list(dict.fromkeys(self.found.warnings)))
+        return Needs(permissions, used, list(dict.fromkeys(self.found.warnings)), self.found.gaps)
 
     def _lasting(self, permissions: set[Permission]) -> set[Permission]:
         """Make the permissions cluster-wide that the targets' namespaces would lack if they were created later, or again."""

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Problem
@@ -30,7 +31,7 @@ async def apply_files(paths: tuple[str, ...], options: Options) -> int:
         return await apply_objects(session, found, options)
 
 
-async def apply_objects(session: Session, found: Sequence[Found], options: Options) -> int:
+async def apply_objects(session: Session, found: Sequence[Found], options: Options, *, may_repeat: bool = True) -> int:
     """Apply these objects, and return the exit code."""
     with Progress() as progress:
         progress("planning")
@@ -48,6 +49,12 @@ async def apply_objects(session: Session, found: Sequence[Found], options: Optio
     with repeatable():
         parents = await write_change(session, change)
         outcomes = await follow(session, parents, options.timeout, show_outcome, _repaired(change))
+    for parent, outcome in zip(parents, outcomes, strict=True):
+        # A tenant learns the other namespaces of its Tenant only from the status.
+        if may_repeat and parent.kind is TENANT_RESOURCE and await _lacks_roles(session, change, parent, outcome, options):
+            say(f"copyhold: {parent} needs further permissions, which its status has revealed: a second plan follows")
+            return await apply_objects(session, found, options, may_repeat=False)
+
     code = exit_code(outcomes, State.READY)
     for parent, outcome in zip(parents, outcomes, strict=True):
         show_outcome(parent, outcome)
@@ -57,6 +64,12 @@ async def apply_objects(session: Session, found: Sequence[Found], options: Optio
             say(f"copyhold: {parent} may keep permissions that it no longer needs: {problem}")
             code = 1
     return code
+
+
+async def _lacks_roles(session: Session, change: Change, parent: Parent, outcome: Outcome, options: Options) -> bool:
+    if outcome.state is not State.FAILED or not change.roles.wanted:
+        return False
+    return bool(gained(change.roles.interim, await needed_roles(session, parent, RoleScope(options.scope))))
 
 
 def _repaired(change: Change) -> set[Key]:
@@ -81,17 +94,15 @@ def _show_change(change: Change, final: Objects) -> None:
 
 async def _conclude(session: Session, change: Change, parent: Parent, outcome: Outcome, options: Options) -> None:
     """Narrow the roles of a Ready parent, or name the next step."""
-    roles, scope = change.roles, RoleScope(options.scope)
     if outcome.state is State.READY:
         if not options.skip_rbac:
             await _narrow(session, change, parent, options)
         return
-    # A tenant learns the other namespaces of its Tenant only from the status.
-    if outcome.state is State.FAILED and roles.wanted and gained(roles.interim, await needed_roles(session, parent, scope)):
+    if await _lacks_roles(session, change, parent, outcome, options):
         say(f"copyhold: {parent} needs further permissions, which its status has revealed: run this command again to grant them")
     else:
         say_next_step(parent, outcome, session.planner.accounts.manager_namespace)
-    if roles.live:
+    if change.roles.live:
         say(f"copyhold: note: {parent} keeps its earlier permissions until this command finds it Ready")
 
 

@@ -122,7 +122,7 @@ def test_a_user_who_may_not_grant_the_permissions_writes_nothing(stage, tmp_path
 
 
 @pytest.mark.essential
-def test_a_tenant_needs_only_the_role_admin_in_its_namespaces(stage, admin, impatient, tmp_path):
+def test_a_tenant_needs_only_the_role_admin_in_its_namespaces(stage, admin, tmp_path):
     tenant, account = stage.tenant(), stage.service_account("alice")
     home, other = (stage.namespace(word, tenant) for word in ("dev", "prod"))
     for space in (home, other):
@@ -136,9 +136,7 @@ def test_a_tenant_needs_only_the_role_admin_in_its_namespaces(stage, admin, impa
     parent = ref(VERSION, "TenantResource", stage.name("app")) | {
         "spec": {"serviceAccount": {"name": "app"}, "resources": [{"targets": [A]}]}
     }
-    with impatient:
-        assert "again to grant them" in alice.run(f"apply --yes -n {home}", parent, code=1)
-    alice.run(f"apply --yes -n {home}", parent)
+    assert "a second plan follows" in alice.run(f"apply --yes -n {home}", parent)
     stage.read(config_map("a", None, other))
     assert "2 to remove" in alice.run(f"delete tr/{stage.name('app')} --yes -n {home}")
     assert generated(stage) == []
@@ -300,3 +298,18 @@ def test_a_tenant_of_the_files_is_not_reported_as_missing(stage, admin):
     member = ref("v1", "Namespace", space) | {"metadata": {"name": space, "labels": {TENANT_LABEL: stage.name("solar")}}}
     stage.made.append(tenant)
     assert "no Tenant" not in admin.run("apply --yes", parent_of(stage, space, A, scope="Namespace"), member, tenant)
+
+
+def test_nothing_is_written_until_the_roles_of_a_computed_binding_are_listed(stage, admin):
+    stage.manager()
+    space = stage.namespace("team", role="view")
+    binding = ref(f"{RBAC}/v1", "RoleBinding", "team") | {
+        "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": "{{ namespace.metadata.labels.role }}"},
+        "subjects": [{"apiGroup": RBAC, "kind": "Group", "name": "team"}],
+    }
+    parent = parent_of(stage, space, binding)
+    name, value = re.search(r"`(copyhold.dev/\S+): (\S+)`", admin.run("apply --yes", parent, code=1)).groups()
+    assert generated(stage) == []
+    parent["metadata"]["annotations"] = {name: value}
+    admin.run("apply --yes", parent)
+    assert stage.read(ref(f"{RBAC}/v1", "RoleBinding", "team", space))["roleRef"]["name"] == "view"
