@@ -241,6 +241,8 @@ def test_ending_a_permit_keeps_its_audit_trail(permits: Permits) -> None:
         dropped = status["transitions"][len(before["transitions"])]
         assert status["transitions"][: len(before["transitions"])] == before["transitions"]
         assert (dropped["actor"]["name"], dropped["reason"], dropped["message"]) == (permits.bob, "ExpiredByUser", "dropped")
+        if "active" in before:
+            before["active"]["ended"] = dropped["timestamp"]
         assert {name: status.get(name) for name in ("review", "request", "failure", "active")} == {
             name: before.get(name) for name in ("review", "request", "failure", "active")
         }
