@@ -46,9 +46,10 @@ def test_every_transition_arrives_although_the_receiver_fails_and_the_sender_is_
 
     replicas = [start(), start()]
     place.settled(*replicas)
-    template(place, space, "5s")
+    template(place, space, "1h")
     permits = [ask(place, space) for _ in range(4)]
-    eventually(lambda: in_phase(place, space, "Expired"))
+    for permit in eventually(lambda: in_phase(place, space, "Active")):
+        place.api.merge_patch(permit, {"status": {"phase": "Expired"}}, subresource="status").expect(200)
     eventually(lambda: not bindings(place, space))
     eventually(lambda: sum(each.metric("copyhold_notifications_pending", receiver=name) for each in replicas) == 20, timeout=40)
     assert sum(each.metric("copyhold_notifications_total", result="failed") for each in replicas) > 0
