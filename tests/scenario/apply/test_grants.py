@@ -16,6 +16,7 @@ def test_a_computed_role_is_bound_once_the_parent_lists_it(stage, admin, impatie
     stage.manager()
     target = BINDING | {"roleRef": BINDING["roleRef"] | {"name": "{{ 'cluster-admin' }}"}}
     parent = parent_of(stage, stage.namespace("team"), target)
+    stage.service_account("generated")  # for a new one, the command would write nothing
     with impatient:
         assert f"`{BIND_ROLES}: view,edit`" in admin.run("apply --yes", parent, code=1)
     eventually(lambda: BIND_ROLES in stage.nudge(parent)["message"])
