@@ -12,7 +12,7 @@ from policy.plan.decision import Decision, Owner, Verb
 from policy.plan.order import Plan
 from policy.plan.ownership.exceptions import overridable
 from policy.plan.ownership.ranking import ParentOf
-from policy.ssa.baseline_values import CLIENT, owned_fields, recorded_values, value_at
+from policy.ssa.baseline_values import is_client, owned_fields, recorded_values, value_at
 from policy.ssa.field_sets import readable
 from policy.ssa.ownership import summarize
 from policy.withheld import templates_see_secrets
@@ -30,11 +30,15 @@ def override_texts(decision: Decision, owner: Owner, after: Manifest, parent_of:
     values = recorded_values(after, mine, owned_fields(after, mine))
     for hold in () if values else overridable(decision.key, decision.item.live):
         yield f"adds fields to the object of {parent_of(hold.parent) or _UNKNOWN}"
+    for field in sorted({field for writer, field in values if is_client(writer)}):
+        yield f"{readable(field)}, overrides another client"
     for (uid, field), before in sorted(values.items()):
+        if is_client(uid):
+            continue
         parent = parent_of(uid)
         is_hidden = is_secret or parent is None or templates_see_secrets(parent)
         change = "" if is_hidden else f": {_shown(before)} to {_shown(value_at(after, field))}"
-        yield f"{readable(field)}{change}, overrides {'another client' if uid == CLIENT else parent or _UNKNOWN}"
+        yield f"{readable(field)}{change}, overrides {parent or _UNKNOWN}"
 
 
 def _shown(value: Any) -> str:

@@ -12,12 +12,12 @@ from typing import Any
 
 import orjson
 
-from apis.meta import ADDED_PREFIX, Manifest, Ref
+from apis.meta import ADDED_PREFIX, Manifest, Ref, text_at
 from policy.kube import velero
 from policy.ssa.entries import UNKNOWN, Entries, below, entries_of, is_own, pinned, replacing, revoked
 from policy.ssa.fields import Path, at
 from policy.ssa.ownership import own_marks, pointer
-from policy.ssa.payload import stands
+from policy.ssa.payload import annotated, stands
 from policy.ssa.permit_marks import PermitMarks, permit_marks
 from policy.ssa.writers import WIPED
 
@@ -27,8 +27,18 @@ MAX_BYTES = 16 * 1024
 
 def recorded_paths(permit: PermitMarks, api_version: str) -> set[Path] | None:
     """The fields that a permit has added. None if they are not known for this API version."""
+    return _parsed(permit.added, api_version)
+
+
+def recorded_fields(found: Manifest, uid: str) -> set[Path]:
+    """The record of the permit `uid`, as paths in a field set."""
+    record = text_at(found, "metadata", "annotations", f"{ADDED_PREFIX}{uid}")
+    return set(map(_keys, _parsed(record, found["apiVersion"]) or ()))
+
+
+def _parsed(record: str, api_version: str) -> set[Path] | None:
     try:
-        return {tuple(path) for path in orjson.loads(permit.added)[api_version]}
+        return {tuple(path) for path in orjson.loads(record)[api_version]}
     except (ValueError, KeyError, TypeError):
         return None
 
@@ -59,8 +69,7 @@ def with_added_fields(manifest: Manifest, found: Manifest, uid: str, *, adopting
     record = orjson.dumps({api_version: sorted(added)})
     if len(record) > MAX_BYTES:
         return manifest
-    annotations = (manifest["metadata"].get("annotations") or {}) | {f"{ADDED_PREFIX}{uid}": record.decode()}
-    return manifest | {"metadata": manifest["metadata"] | {"annotations": annotations}}
+    return annotated(manifest, f"{ADDED_PREFIX}{uid}", record.decode())
 
 
 def removal_patch(found: Manifest, uid: str) -> list[Manifest] | None:

@@ -3,26 +3,57 @@
     overridden.copyhold.dev/<uid>: [["<the parent's UID>", ["f:spec", "f:hard", "f:pods"], "10"]]
 
 The permit records the values that it replaces. The parent records those that it leaves out of an apply, and its record wins.
-The value null means that the parent no longer renders the field. The UID is empty for the value of any other client.
+The value null means that the parent no longer renders the field.
+Any other client is recorded as `<operation>/<field manager>`.
 """
 
 from collections.abc import Iterable, Mapping
 from functools import reduce
+from itertools import filterfalse
 from typing import Any
 
 import orjson
 
 from apis.meta import OVERRIDDEN_PREFIX, Manifest, Ref, text_at
-from policy.ssa.entries import part_of
+from policy.ssa.entries import PATCHER, entries_of, field_set, granted, part_of, revoked
 from policy.ssa.field_sets import Field, Fields, as_tree, fields_of
 from policy.ssa.ownership import Holding, entry_of, extract
-from policy.ssa.payload import identity_only
+from policy.ssa.payload import annotated, identity_only
+from policy.ssa.writers import is_parent
 
 Values = dict[tuple[str, Field], Any]
-"""By the UID of the parent and the field."""
+"""By the parent's UID or the client, and the field."""
 
-CLIENT = ""
-"""In place of the UID, for a field that no parent has applied."""
+
+def is_client(writer: str) -> bool:
+    """Whether a recorded value is not that of a parent."""
+    return writer.startswith(("Apply/", "Update/"))
+
+
+def client_values(found: Manifest, fields: Fields) -> Values:
+    """The values of these fields, for each client that owns one. A write to `scale` counts as an update of the object."""
+    values: Values = {}
+    for entry in filterfalse(is_parent, entries_of(found)):
+        operation = "Update" if entry.get("subresource") else entry["operation"]
+        client = f"{operation}/{entry.get('manager', '')}"
+        values |= {(client, field): value_at(found, field) for field in fields & fields_of(entry)}
+    return values
+
+
+def with_restored_owners(found: Manifest, permit: Holding) -> Manifest:
+    """The object in which clients own their restored values again, so that their next apply can remove them.
+
+    The restoring patch cannot do this itself: the API server assigns each changed field to the writer.
+    """
+    entries = entries_of(found)
+    restored = fields_of(*(entry for entry in entries if entry.get("manager") == PATCHER))
+    returning = [(writer, field) for writer, field in recorded_values(found, [permit], restored) if is_client(writer)]
+    entries = reduce(revoked, (field for _, field in returning), entries)
+    for client, field in returning:
+        operation, _, manager = client.partition("/")
+        identity = {"manager": manager, "operation": operation, "apiVersion": found["apiVersion"]}
+        entries = granted(entries, identity, field_set([field]))
+    return found | {"metadata": found["metadata"] | {"managedFields": entries}}
 
 
 def value_at(manifest: Manifest, field: Field) -> Any:
@@ -54,8 +85,7 @@ def _parsed(text: str) -> Values:
 def with_record(body: Manifest, uid: str, values: Values) -> Manifest:
     """The apply of the holder `uid` with its record."""
     record = orjson.dumps([(*key, values[key]) for key in sorted(values)], option=orjson.OPT_SORT_KEYS).decode()
-    annotations = (body["metadata"].get("annotations") or {}) | {f"{OVERRIDDEN_PREFIX}{uid}": record}
-    return body | {"metadata": body["metadata"] | {"annotations": annotations}}
+    return annotated(body, f"{OVERRIDDEN_PREFIX}{uid}", record)
 
 
 def with_values(manifest: Manifest, values: Mapping[Field, Any]) -> Manifest:

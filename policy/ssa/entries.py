@@ -22,6 +22,9 @@ Keys = Sequence[str]
 UNKNOWN = "copyhold-unknown-owner"
 """The field manager for fields whose owner is not known. Without an owner, they could be removed along with a parent's fields."""
 
+PATCHER = "copyhold"
+"""The field manager of Copyhold's patches. The API server derives it from the User-Agent."""
+
 
 def entries_of(found: Manifest) -> Entries:
     """The entries of a live object."""

@@ -320,6 +320,12 @@ def identity_only(ref: Ref, uid: str, version: str) -> Manifest:
     return {"apiVersion": ref.api_version, "kind": ref.kind, "metadata": metadata}
 
 
+def annotated(manifest: Manifest, key: str, value: str) -> Manifest:
+    """The manifest with one more annotation."""
+    annotations = (manifest["metadata"].get("annotations") or {}) | {key: value}
+    return manifest | {"metadata": manifest["metadata"] | {"annotations": annotations}}
+
+
 def merge(first: Any, second: Any, path: str = "") -> tuple[Any, str]:
     """Merge two renderings of one object. Also returns the first path at which they conflict, or "" if there is none."""
     if isinstance(first, dict) and isinstance(second, dict):

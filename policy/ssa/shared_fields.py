@@ -10,12 +10,13 @@ from collections.abc import Collection
 import orjson
 
 from apis.meta import SHARED_PREFIX, Manifest, text_at
+from policy.ssa.added_fields import recorded_fields
 from policy.ssa.baseline_values import owned_fields
 from policy.ssa.entries import entries_of, is_own, own_entry
 from policy.ssa.field_sets import Fields, fields_of, with_ancestors, within
 from policy.ssa.overriding import changed_fields
 from policy.ssa.ownership import Holding
-from policy.ssa.payload import Desired
+from policy.ssa.payload import Desired, annotated
 from policy.ssa.transfer import Transfer, inherited, rendered
 
 
@@ -29,8 +30,7 @@ def shared_fields(found: Manifest, desired: Desired, parents: Collection[Holding
 
 def with_shared_fields(body: Manifest, uid: str, fields: Fields) -> Manifest:
     """The apply of the permit `uid` with its record."""
-    record = {f"{SHARED_PREFIX}{uid}": orjson.dumps(sorted(fields)).decode()}
-    return body | {"metadata": body["metadata"] | {"annotations": (body["metadata"].get("annotations") or {}) | record}}
+    return annotated(body, f"{SHARED_PREFIX}{uid}", orjson.dumps(sorted(fields)).decode())
 
 
 def without_later_owners(found: Manifest, permit: Holding, parents: Collection[Holding]) -> Manifest:
@@ -44,6 +44,6 @@ def without_later_owners(found: Manifest, permit: Holding, parents: Collection[H
 def _added(found: Manifest, permit: Holding) -> Fields:
     try:
         shared = set(map(tuple, orjson.loads(text_at(found, "metadata", "annotations", f"{SHARED_PREFIX}{permit.parent}"))))
-    except (ValueError, TypeError):  # without a record, each client may have been there first
-        return frozenset()
+    except (ValueError, TypeError):  # release 0.4.0 has activated the permit, or the object was not protected then
+        return within(owned_fields(found, [permit]), recorded_fields(found, permit.parent))
     return owned_fields(found, [permit]) - shared

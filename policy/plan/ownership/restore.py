@@ -13,7 +13,7 @@ from apis.reasons import Reason
 from policy.kube.timestamps import parse_time
 from policy.kube.velero import RESTORE_LABEL, is_restored_by_velero
 from policy.plan.decide import Decision, Verb
-from policy.ssa.entries import below, entries_of, predates_object
+from policy.ssa.entries import PATCHER, below, entries_of, predates_object
 from policy.ssa.ownership import applied_by, field_manager
 from policy.ssa.payload import Desired
 from policy.ssa.writers import WIPED
@@ -73,7 +73,7 @@ def is_restored(parent: Parent) -> bool:
     owners = [entry for entry in entries_of(parent.object) if below(entry, path) is not None and entry.get("manager") != WIPED]
     if not parent.traits.in_controller and not owners:
         return False  # without a spec, it was created with no managedFields, so no update is tracked
-    added = (entry for entry in owners if entry.get("manager") == "copyhold")
+    added = (entry for entry in owners if entry.get("manager") == PATCHER)
     return not any(entry.get("time", "") >= metadata.get("creationTimestamp", "") for entry in added)
 
 

@@ -10,13 +10,15 @@ from policy.plan.messages.failures import some
 from policy.plan.ownership.exceptions import may_have_exceptions, overridable
 from policy.plan.writing.write_options import PreparedApply, records_added_fields
 from policy.ssa.baseline_values import (
-    CLIENT,
     Values,
+    client_values,
+    is_client,
     owned_fields,
     recorded_values,
     restoring_apply,
     value_at,
     with_record,
+    with_restored_owners,
     with_values,
 )
 from policy.ssa.entries import entries_of, pinned
@@ -27,7 +29,6 @@ from policy.ssa.payload import Desired
 from policy.ssa.shared_fields import shared_fields, with_shared_fields, without_later_owners
 from policy.ssa.simulate import replacement_patch
 from policy.ssa.transfer import rendered
-from policy.ssa.writers import clients
 
 
 def concerns_exception(decision: Decision, owner: Owner) -> bool:
@@ -70,8 +71,7 @@ def _replaced_values(item: Item, desired: Desired, owner: Owner, found: Manifest
     changed = changed_fields(found, desired, fields)
     for parent in parents:
         values |= {(parent.parent, field): value_at(found, field) for field in changed & owned_fields(found, [parent])}
-    of_clients = fields_of(*clients(found)) - owned_fields(found, live.holdings)
-    return values | {(CLIENT, field): value_at(found, field) for field in changed & of_clients}
+    return values | client_values(found, changed - owned_fields(found, live.holdings))
 
 
 def _check_alone(item: Item, found: Manifest, fields: Fields) -> None:
@@ -106,7 +106,7 @@ def restoring_patch(item: Item, found: Manifest, mine: Holding) -> list[Manifest
     parents = overridable(item.key, summarize(found))
     recorded = recorded_values(found, [mine], _ending_fields(item, found, mine) - owned_fields(found, parents))
     if parents:
-        recorded = {(uid, field): value for (uid, field), value in recorded.items() if uid == CLIENT}
+        recorded = {(writer, field): value for (writer, field), value in recorded.items() if is_client(writer)}
     restored = with_values(found, {field: value for (_, field), value in recorded.items() if value is not None})
     return pinned(found, replacement_patch(found, restored))
 
@@ -128,7 +128,10 @@ def with_earlier_owners(writing: PreparedApply, owner: Owner, found: Manifest) -
 def before_end(item: Item, owner: Owner, found: Manifest) -> Manifest:
     """The object with the managedFields from which a permit's release removes all that it has added."""
     mine = summarize(found).held_by(owner.manager)
-    return without_later_owners(found, mine, item.held) if mine and _is_guarded(item, owner) else found
+    if mine is None or owner.local:
+        return found
+    found = with_restored_owners(found, mine)
+    return without_later_owners(found, mine, item.held) if _is_guarded(item, owner) else found
 
 
 def _is_guarded(item: Item, owner: Owner) -> bool:

@@ -249,3 +249,17 @@ def test_a_replaced_value_of_another_client_returns_too(permits):
         expire(permits, second)
         it.has(pods="10", secrets="5", services="30")
     assert versions("secrets") == ("5", "70", "5")
+
+
+@pytest.mark.essential
+def test_a_restored_value_is_removed_when_its_last_client_drops_it(permits):
+    it = Baseline(permits, protection="Fields")
+    for client in ("team", "example.com/ci"):
+        it.stage.api.apply(quota(permits.home, secrets="5"), manager=client).expect(200)
+    permit = given(permits, it.offer("secrets", secrets="70"))
+    assert str(permit["status"]["preview"]).count("overrides another client") == 1
+    expire(permits, permit)
+    for client in ("team", "example.com/ci"):
+        it.has(pods="10", secrets="5")
+        it.stage.api.apply(quota(permits.home), manager=client).expect(200)
+    it.has(pods="10")
