@@ -49,27 +49,35 @@ async def apply_objects(session: Session, found: Sequence[Found], options: Optio
     with repeatable():
         parents = await write_change(session, change)
         outcomes = await follow(session, parents, options.timeout, show_outcome, _repaired(change))
-    for parent, outcome in zip(parents, outcomes, strict=True):
-        # A tenant learns the other namespaces of its Tenant only from the status.
-        if may_repeat and parent.kind is TENANT_RESOURCE and await _lacks_roles(session, change, parent, outcome, options):
+    failed = (parent for parent, outcome in zip(parents, outcomes, strict=True) if outcome.state is State.FAILED)
+    lacking = [parent for parent in failed if await _lacks_roles(session, change, parent, options)]
+    for parent in lacking:
+        if may_repeat and parent.kind is TENANT_RESOURCE:  # a tenant learns its other namespaces only from the status
             say(f"copyhold: {parent} needs further permissions, which its status has revealed: a second plan follows")
             return await apply_objects(session, found, options, may_repeat=False)
 
     code = exit_code(outcomes, State.READY)
     for parent, outcome in zip(parents, outcomes, strict=True):
         show_outcome(parent, outcome)
-        try:
-            await _conclude(session, change, parent, outcome, options)
-        except Problem as problem:
-            say(f"copyhold: {parent} may keep permissions that it no longer needs: {problem}")
-            code = 1
+        if outcome.state is not State.READY:
+            _advise(session, change, parent, outcome, lacks_roles=parent in lacking)
+        elif not options.skip_rbac:
+            try:
+                await _narrow(session, change, parent, options)
+            except Problem as problem:
+                say(f"copyhold: {parent} may keep permissions that it no longer needs: {problem}")
+                code = 1
     return code
 
 
-async def _lacks_roles(session: Session, change: Change, parent: Parent, outcome: Outcome, options: Options) -> bool:
-    if outcome.state is not State.FAILED or not change.roles.wanted:
+async def _lacks_roles(session: Session, change: Change, parent: Parent, options: Options) -> bool:
+    if not change.roles.wanted:
         return False
-    return bool(gained(change.roles.interim, await needed_roles(session, parent, RoleScope(options.scope))))
+    try:
+        return bool(gained(change.roles.interim, await needed_roles(session, parent, RoleScope(options.scope))))
+    except Problem as problem:
+        say(f"copyhold: warning: cannot check the permissions of {parent}: {problem}")
+        return False
 
 
 def _repaired(change: Change) -> set[Key]:
@@ -92,13 +100,9 @@ def _show_change(change: Change, final: Objects) -> None:
         say(f"copyhold: warning: {warning}")
 
 
-async def _conclude(session: Session, change: Change, parent: Parent, outcome: Outcome, options: Options) -> None:
-    """Narrow the roles of a Ready parent, or name the next step."""
-    if outcome.state is State.READY:
-        if not options.skip_rbac:
-            await _narrow(session, change, parent, options)
-        return
-    if await _lacks_roles(session, change, parent, outcome, options):
+def _advise(session: Session, change: Change, parent: Parent, outcome: Outcome, *, lacks_roles: bool) -> None:
+    """Name the next step for a parent that is not Ready."""
+    if lacks_roles:
         say(f"copyhold: {parent} needs further permissions, which its status has revealed: run this command again to grant them")
     else:
         say_next_step(parent, outcome, session.planner.accounts.manager_namespace)
