@@ -1,12 +1,13 @@
 """The Intent: the common form into which every kind of parent is converted for the planner."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import StrEnum
 from typing import NamedTuple
 
 from apis.meta import Manifest, Ref
 from apis.selector import Selector
+from apis.values import value_class
 
 
 class Family(StrEnum):
@@ -72,7 +73,7 @@ class ScopeKind(StrEnum):
     NONE = "None"  # once
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Policy:
     """How the targets of one group are applied and pruned."""
 
@@ -107,7 +108,7 @@ class Policy:
         )
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Query:
     """Selects existing objects by name or by labels. Its strings are templates over `tenant`, `namespace` and `parent`.
 
@@ -133,7 +134,7 @@ class Query:
         return not (self.name or (self.selector and self.selector.requirements))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class KeyRef:
     """One key of a Secret or ConfigMap. An empty `namespace` means that of the referring object."""
 
@@ -143,7 +144,7 @@ class KeyRef:
     namespace: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ObjectRef:
     """A value in one object, or in the list of all objects if `name` is empty. `json_path` starts with a dot."""
 
@@ -155,7 +156,7 @@ class ObjectRef:
     namespaces: Selector | None = None  # list the objects in the namespaces that match
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ParameterValue:
     """An instance's value for one parameter: a literal, or a source and a default for when reading it fails."""
 
@@ -165,7 +166,7 @@ class ParameterValue:
     default: str | None = None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Instance:
     """A Template to render, and the values of its parameters."""
 
@@ -176,7 +177,7 @@ class Instance:
     reader: str = ""  # the ServiceAccount of the instance's namespace that reads the parameters; "" for the shared one
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class WriteOptions:
     """How a target is written if plain server-side apply is not enough. Template Operator's APIs use these options."""
 
@@ -197,7 +198,7 @@ class WriteOptions:
     stays: bool = False  # it outlives its instance, so it has `deletion: Orphan` and no reference to `owner`
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class NameFilter:
     """Selects names by glob patterns. An empty `include` selects every name, and `exclude` takes precedence."""
 
@@ -205,7 +206,7 @@ class NameFilter:
     exclude: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Group:
     """One entry of `spec.resources`: the sources to render, and the policy for the resulting targets."""
 
@@ -251,7 +252,7 @@ class GroupRef(NamedTuple):
 NO_GROUP = GroupRef("")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Scope:
     """Selects the units of a parent. `home` is the namespace of a TenantResource, which determines its tenant.
 
@@ -264,7 +265,7 @@ class Scope:
     namespaces: Selector | None = None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Identity:
     """A ServiceAccount to impersonate."""
 
@@ -281,7 +282,7 @@ CALLER = Identity("", "")
 """No ServiceAccount: the Python library uses its caller's credentials."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Gate:
     """The state of temporary access: the phase in the status, and the end time in RFC 3339 ("" for none)."""
 
@@ -289,7 +290,7 @@ class Gate:
     until: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Stage:
     """The units that get a change after those of the earlier stages."""
 
@@ -299,7 +300,7 @@ class Stage:
     manual: bool = False  # its first wave waits for a promotion
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Rollout:
     """How a change reaches the units in waves. Durations are in seconds."""
 
@@ -312,7 +313,7 @@ class Rollout:
     revert: Pace = Pace.WAVES
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Intent:
     """The desired state of one parent."""
 

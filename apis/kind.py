@@ -3,7 +3,7 @@
 import importlib
 import pkgutil
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from functools import cache
 from typing import Any
 
@@ -16,6 +16,7 @@ from apis.meta import FINALIZER, GROUP, Manifest, Model, Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.traits import Traits, traits_of
+from apis.values import value_class
 
 # The fields that are not validated. Only the controller writes `status`, and it must not make a spec invalid.
 _NOT_SPECIFIED = frozenset({"apiVersion", "kind", "metadata", "status"})
@@ -24,7 +25,7 @@ UNOBSERVED = -1
 """The CRDs' default of `status.observedGeneration`. Without that field, kstatus would count a new object as healthy."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Column:
     """One column of `kubectl get`. `path` is a JSONPath; a priority above 0 is shown only with `-o wide`."""
 
@@ -46,7 +47,7 @@ MESSAGE = replace(condition_column("Message", "message"), priority=1)
 """The whole Ready message. It can be long, so only `-o wide` shows it."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Kind:
     """A kind that Copyhold serves: its CRD, and how its objects are converted to an Intent."""
 
@@ -127,7 +128,7 @@ class Kind:
             raise Invalid(Reason.INVALID, explain(self.title(manifest), error, self.model)) from error
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Parent:
     """An object that manages targets, as it was read from the API server."""
 

@@ -1,16 +1,16 @@
 """Validation rules that are checked by the API server in CEL, and in Python for objects that did not pass through a server."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any, ClassVar, Self
 
 from pydantic import GetJsonSchemaHandler, ValidationError, model_validator
 from pydantic_core import CoreSchema, InitErrorDetails, PydanticCustomError, PydanticUndefined
 
 from apis.described import Described
+from apis.values import value_class
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Rule:
     """A validation rule for the objects of a model.
 

@@ -1,10 +1,11 @@
 """Label selector matching, with the semantics of `metav1.LabelSelector`."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+
+from apis.values import value_class
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Requirement:
     """One expression: `key` `operator` (In, NotIn, Exists, DoesNotExist) `values`."""
 
@@ -35,7 +36,7 @@ class Requirement:
                 return f"!{self.key}"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Selector:
     """A set of requirements that must all be met. An empty selector matches everything."""
 

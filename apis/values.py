@@ -1,7 +1,10 @@
-"""A decorator for the value classes that are constructed for each target or request."""
+"""The decorator for immutable value classes."""
 
-from dataclasses import dataclass, field
-from typing import TypeVar, dataclass_transform
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, fields, is_dataclass
+from operator import attrgetter
+from reprlib import recursive_repr
+from typing import Any, TypeVar, dataclass_transform
 
 T = TypeVar("T")
 
@@ -10,8 +13,32 @@ T = TypeVar("T")
 def value_class(cls: type[T]) -> type[T]:
     """Like `dataclass(frozen=True, slots=True)`, but only the type checker refuses an assignment.
 
-    The constructor of a frozen dataclass calls `object.__setattr__` for each field, and takes several times as long.
+    A frozen dataclass compiles six methods at each import, and its constructor takes several times as long.
+    Here, only the constructor is compiled.
     """
-    made = dataclass(slots=True, unsafe_hash=True)(cls)
-    vars(made)["__dataclass_params__"].frozen = True  # a subclass may be a frozen dataclass
-    return made
+    made: Any = dataclass(frozen=is_dataclass(cls), slots=True, eq=False, repr=False)(cls)
+    made.__dataclass_params__.frozen = True  # a user may subclass it as a frozen dataclass
+    values = _reader([each.name for each in fields(made) if each.compare])
+
+    def equals(self: object, other: object) -> bool:
+        return values(self) == values(other) if type(other) is type(self) else NotImplemented
+
+    def hashed(self: object) -> int:
+        return hash(values(self))
+
+    for name, method in {"__eq__": equals, "__hash__": hashed, "__repr__": _described}.items():
+        if vars(made).get(name) is None:
+            setattr(made, name, method)
+    return made  # type: ignore[no-any-return]
+
+
+def _reader(names: Sequence[str]) -> Callable[[object], tuple[Any, ...]]:
+    if len(names) > 1:
+        return attrgetter(*names)
+    return lambda value: tuple([getattr(value, name) for name in names])
+
+
+@recursive_repr()
+def _described(value: Any) -> str:
+    shown = (f"{each.name}={getattr(value, each.name)!r}" for each in fields(value) if each.repr)
+    return f"{type(value).__qualname__}({', '.join(shown)})"

@@ -1,14 +1,15 @@
 """Chooses the ServiceAccount for a parent: the one it names, or the configured default. Guarded ServiceAccounts are refused."""
 
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
 from apis.intent import Family, Identity, Intent
 from apis.problems import Blocked
 from apis.reasons import Reason
+from apis.values import value_class
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Accounts:
     """The administrator's ServiceAccount settings.
 

@@ -5,19 +5,19 @@ References are kept: a claim's `dataSource` must exist beside the copy, and an i
 
 import re
 from collections.abc import Callable, Collection, Iterator
-from dataclasses import dataclass
 from fnmatch import fnmatchcase, translate
 from functools import cache
 from typing import Any
 
 from apis import capsule
 from apis.meta import GROUP, Manifest
+from apis.values import value_class
 from policy.kube.cluster_objects import IN_EVERY_NAMESPACE
 from policy.ssa.ownership import DATA_FIELDS
 from policy.ssa.paths import parse
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class When:
     """A condition on the source, and its description in the documentation."""
 
@@ -25,7 +25,7 @@ class When:
     test: Callable[[Manifest], bool]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CopyRule:
     """The fields that Copyhold removes from copies of `kinds` (`Kind.group`; none means all kinds).
 

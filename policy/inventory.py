@@ -16,7 +16,7 @@ from base64 import b64decode, b64encode
 from binascii import Error as Base64Error
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from enum import StrEnum
 from functools import cache
 from hashlib import sha256
@@ -36,6 +36,7 @@ from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.record import Change, Record
 from apis.seen import parse_seen
+from apis.values import value_class
 from policy.election.membership import stable_hash
 from policy.kube.timestamps import parse_time
 from policy.record_index import RecordIndex
@@ -250,7 +251,7 @@ class ShardBy(StrEnum):
     NAME = "name"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Layout:
     """The number of shards (a power of two, or 0 for inline), and how records are assigned to them."""
 
@@ -329,7 +330,7 @@ def _power_of_two(at_least: int) -> int:
     return 1 << max(at_least - 1, 0).bit_length()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Shard:
     """One stored shard. `digest` covers the decompressed rows, so it does not depend on the version of zlib."""
 
@@ -484,7 +485,7 @@ def _digest(raw: bytes) -> str:
 # The index in the status
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ShardIndex:
     """The layout of the shards and their names in numerical order, as the status lists them."""
 
@@ -522,7 +523,7 @@ def index_of(uid: str, status: Manifest) -> ShardIndex:
 # The plan of a write
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class StoredShard:
     """The last known content of a stored shard."""
 
@@ -530,7 +531,7 @@ class StoredShard:
     digest: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class StoredInventory:
     """The stored inventory: its layout, and each shard by name."""
 
@@ -538,7 +539,7 @@ class StoredInventory:
     parts: Mapping[str, StoredShard] = field(default_factory=dict)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class WritePlan:
     """The writes for one change of an inventory, in the order of the fields. `status` has the inventory's status fields."""
 

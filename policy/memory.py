@@ -7,7 +7,9 @@ A small limit first reduces the number of concurrent processes, which only costs
 process of each type does not fit.
 """
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
+
+from apis.values import value_class
 
 MIB = 1 << 20
 
@@ -15,7 +17,7 @@ CONTROLLER = 256 * MIB
 """The minimum for the controller, which is enough for about 100,000 targets. It gets an eighth of a larger limit."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Share:
     """How many processes of one type may run at once, and the memory limit of each."""
 
@@ -23,7 +25,7 @@ class Share:
     each: int
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Budget:
     """The shares of the render workers, of helm and of chart pulls."""
 

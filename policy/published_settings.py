@@ -5,7 +5,6 @@
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from typing import Annotated, Any
 
 from pydantic import AfterValidator, ConfigDict, Field, ValidationError
@@ -17,6 +16,7 @@ from apis.kind import EVERY, NATIVE, Kind, parents
 from apis.meta import Model
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.platforms import NO_PRESET, Preset
 from policy.tenancy import TenantSource
 
@@ -68,7 +68,7 @@ AFFECTED_KINDS: Mapping[str, Sequence[Kind]] = {
 """The parents that each setting affects. If their controllers disagree, the controller of the first kind wins."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CombinedSettings:
     """The value of each setting. `disputed` maps a setting with several values to the kind whose controller has won."""
 

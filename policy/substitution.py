@@ -6,10 +6,11 @@ case-insensitive. Other names take the instance's value or the Template's defaul
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from apis.problems import Blocked
 from apis.reasons import Reason
+from apis.values import value_class
 
 TENANT_LABEL = "stakater.com/tenant"
 """The label of a namespace that names its tenant."""
@@ -25,7 +26,7 @@ def is_null(value: str) -> bool:
     return value.strip() in ("", "~", "null", "Null", "NULL")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Values:
     """The values for references: the parameters, and the metadata of the target namespace. `tenant` is empty if it has none."""
 

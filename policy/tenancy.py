@@ -2,7 +2,7 @@
 
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import StrEnum
 from fnmatch import fnmatchcase
 from itertools import chain
@@ -14,6 +14,7 @@ from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailabl
 from apis.reasons import Reason
 from apis.record import SHARED
 from apis.selector import Selector
+from apis.values import value_class
 from policy.platforms import matches_any
 
 NAME_LABEL = "kubernetes.io/metadata.name"
@@ -45,7 +46,7 @@ class TenantSource(StrEnum):
     CAPSULE = "capsule"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Unit:
     """The subject of one rendering of a parent's groups: a namespace, a tenant, or nothing for scope None."""
 
@@ -55,7 +56,7 @@ class Unit:
     by_name: bool = False  # a reserved namespace: only the groups that name it exactly are rendered for it
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Tenancy:
     """The tenants and namespaces of a cluster at one moment. `owner` maps a namespace to its tenant."""
 
@@ -187,7 +188,7 @@ def terminating(manifest: Manifest | None) -> bool:
     return manifest is not None and "deletionTimestamp" in manifest["metadata"]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Selection:
     """The units of a parent, and the tenants that it selects."""
 

@@ -1,6 +1,5 @@
 """`spec.resources[]`: a group of sources, and the policy for the targets that they render."""
 
-from dataclasses import dataclass
 from typing import Annotated, Any, ClassVar
 
 from pydantic import ConfigDict, Field, GetCoreSchemaHandler, GetJsonSchemaHandler
@@ -14,6 +13,7 @@ from apis.intent import Engine, Group, OnMissingKey
 from apis.meta import Manifest
 from apis.patterns import DNS_LABEL
 from apis.rule import Rule, Ruled
+from apis.values import value_class
 
 _Text = Annotated[str, Field(min_length=1)]
 _UNLESS_A_LIST = "is required: add it, unless the target is a list such as ConfigMapList"
@@ -57,7 +57,7 @@ class _Target(Ruled):
     """The metadata of the target. Strings are templates."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Shaped:
     """Validates a dict against `model` but keeps it a dict, so that no key is reordered, renamed or dropped."""
 

@@ -9,7 +9,7 @@ import ssl
 from abc import ABC, abstractmethod
 from base64 import b64decode, b64encode
 from collections.abc import Awaitable, Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import datetime, timedelta
 from fnmatch import fnmatchcase
 from pathlib import Path
@@ -22,6 +22,7 @@ from cryptography.hazmat.primitives.asymmetric.types import PublicKeyTypes
 from apis.meta import Manifest
 from apis.problems import Gone, Invalid, Stale, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.admission.policies import LABELS
 from manager.kube.interfaces import Cluster
 from manager.transport.pki import BACKDATED, Pair, authority, issue, serving
@@ -46,7 +47,7 @@ MAX_ATTEMPTS = 5
 Clock = Callable[[], datetime]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CertificateData:
     """The content of the Secret, as PEM. `bundle` has the trusted CAs, newest first. `ca_key` is the key of the newest CA."""
 

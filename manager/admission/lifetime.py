@@ -14,11 +14,11 @@ after its last owner. A policy works only together with its binding, so deleting
 import json
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass
 
 from apis.kind import kinds
 from apis.meta import Manifest
 from apis.problems import Forbidden
+from apis.values import value_class
 from manager.admission.policies import BINDING
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Cluster, Resource
@@ -31,7 +31,7 @@ ROLE = "copyhold-manager"
 """The ClusterRole that both the chart and the kustomize base install."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Owners:
     """Owner references to the existing parts of an installation: its CRDs by name, and one object of its controller."""
 

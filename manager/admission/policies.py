@@ -1,9 +1,10 @@
 """Builds the manifests of one ValidatingAdmissionPolicy and its binding."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from apis.meta import GROUP, PARENT_EXTRA, RESTRICTED, Manifest
+from apis.values import value_class
 
 API_VERSION = "admissionregistration.k8s.io/v1"
 POLICY = "ValidatingAdmissionPolicy"
@@ -39,7 +40,7 @@ MAY_DELETE_RECORDS = f"authorizer.group('{GROUP}').resource('records').check('de
 """CEL: the user may delete any permit, and is not bound by the protection of a local parent."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ResourceRule:
     """The requests that a policy matches. A resource is `plural` or `plural/subresource`, and either part may be `*`."""
 
@@ -58,7 +59,7 @@ class ResourceRule:
         }
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Validation:
     """A rule and its error message. `explain` is a CEL expression for the message. If it fails, `message` is used."""
 
@@ -76,7 +77,7 @@ class Validation:
         }
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class AdmissionPolicy:
     """A policy with its binding of the same name.
 

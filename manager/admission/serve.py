@@ -5,7 +5,6 @@ import contextlib
 import re
 from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import asynccontextmanager
-from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -14,6 +13,7 @@ import structlog
 
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.admission import webhooks
 from manager.admission.certificates import Certificates, FileCertificates, LocalCertificates, SecretCertificates
 from manager.admission.lifetime import find_owners
@@ -36,7 +36,7 @@ REFUSED = (
 )
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Serving:
     """The settings of the webhook server: the address that the API server calls, the one to listen on, and the certificate.
 
@@ -178,7 +178,7 @@ async def _listen(server: Server, host: str, port: int) -> int:
     return bound
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Registration:
     """The webhook configurations of one process."""
 

@@ -21,12 +21,12 @@ Source: https://kubernetes.io/docs/reference/access-authn-authz/extensible-admis
 
 from base64 import b64encode
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
 
 from apis.copyhold import VERSION, globaltenantresource, tenantresource
 from apis.copyhold.resourcepermit import TRANSITION
 from apis.meta import GROUP, Manifest
 from apis.problems import Blocked, Forbidden, Invalid, Problem, Stale
+from apis.values import value_class
 from manager.admission.lifetime import Owners
 from manager.admission.match_conditions import conditions
 from manager.admission.permits import is_manager
@@ -59,7 +59,7 @@ _PERMIT_REQUEST = {
 }
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Service:
     """A Service in front of the replicas."""
 
@@ -78,7 +78,7 @@ class Service:
         return {"service": {"namespace": self.namespace, "name": self.name, "path": path, "port": self.port}}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Url:
     """An address outside the cluster, `https://HOST:PORT`."""
 
@@ -98,7 +98,7 @@ class Url:
 Place = Service | Url
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class WebhookScope:
     """The name of the webhook configurations, and the objects that they match.
 
@@ -195,7 +195,7 @@ def _policy_webhook(policy: AdmissionPolicy, place: Place, bundle: str, reach: W
     return reach.while_installed(made) if policy.crd else made
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class WebhookSelection:
     """The webhooks to register: those for Copyhold's own kinds if `permits` is set, and those that `more` returns.
 

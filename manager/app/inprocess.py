@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from typing import cast
 
+from apis.values import value_class
 from manager.app.local_webhook import LocalWebhook, serve_webhook
 from manager.app.wiring import WiredController
 from manager.controller.cache import Cache
@@ -52,7 +53,7 @@ class InProcess(WiredController):
         self.gained()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Wiring:
     """The settings of an in-process controller. `observer` and `settled` receive its progress.
 

@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import datetime
 from functools import partial
 from time import monotonic
@@ -14,6 +14,7 @@ from apis.kind import NATIVE
 from apis.meta import Manifest
 from apis.problems import Problem, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.admission.serve import Serving, serve
 from manager.admission.webhooks import EVERYWHERE, Url, WebhookScope, WebhookSelection
 from manager.kube.dynamic import DynamicClient
@@ -43,7 +44,7 @@ PROBE_NAME = "copyhold-trial"
 """The name of the permit whose dry run tests the webhook. No template has this name."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class LocalWebhook:
     """The address and scope of the webhook, and the namespace for the signing keys. Create the objects of `home` first."""
 

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import UTC, datetime
 
 import structlog
@@ -10,6 +10,7 @@ import structlog
 from apis.intent import Family
 from apis.kind import parents
 from apis.problems import Gone, Problem, Stale
+from apis.values import value_class
 from manager.controller.controller import Options
 from manager.election.elector import Elector, NoElection
 from manager.election.group import PART_OF, ElectionGroup
@@ -55,7 +56,7 @@ def settings_of(
     )
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Publisher:
     """Keeps the entry of one election group up to date."""
 

@@ -1,10 +1,11 @@
 """The settings of one replica, from its flags and environment."""
 
 import socket
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
 from apis.intent import Family, Identity
 from apis.kind import NATIVE, Kind
+from apis.values import value_class
 from manager.admission.serve import Serving, serving
 from manager.render.wire import TEMPLATE_STEPS
 from manager.stakater.environment import Switches
@@ -17,7 +18,7 @@ from policy.platforms import NO_PRESET, Preset
 from policy.tenancy import TenantSource
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Settings:
     """The flags of `copyhold run`. An empty string means that a flag is not set.
 

@@ -3,13 +3,14 @@
 import asyncio
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
 from apis.intent import Identity
 from apis.kind import Parent, find
 from apis.meta import RBAC, Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.apply.checks import check_grants, check_tools, check_writes, definition_of
 from manager.apply.ordering import await_controller, check_order
 from manager.apply.readers import PendingDryRun, UserView
@@ -36,7 +37,7 @@ _KIND_DELAYS = (0.2, 0.5, 1.0, 2.0, 4.0)
 """The seconds between the attempts to create an object of a new CRD."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RoleChange:
     """The generated roles and bindings: as they are, until the parents are Ready, and as the files need them."""
 
@@ -48,7 +49,7 @@ class RoleChange:
     warnings: Sequence[str] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Change:
     """Everything that one run writes. `parents` includes permit templates, and `objects` has the changed ones of the files."""
 

@@ -2,13 +2,14 @@
 
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from apis.copyhold import resourcepermit
 from apis.kind import Parent
 from apis.meta import text_at
 from apis.problems import Blocked, Gone
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.apply.change import offering_skip
 from manager.apply.checks import check_tools, check_verb
 from manager.apply.ordering import refuse_risks
@@ -22,7 +23,7 @@ from manager.kube.resources import RBAC_RESOURCES
 from policy.apply.grants import Objects, belongs_to
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Removal:
     """The parents that still exist, and the generated roles and bindings of all named ones."""
 

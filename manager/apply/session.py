@@ -1,12 +1,13 @@
 """The cluster as the user of a command sees it."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from apis.kind import Parent
 from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from manager.apply.readers import UserView
 from manager.controller.cache import Cache
 from manager.controller.inventories import Inventories
@@ -21,7 +22,7 @@ from manager.render.coercion import Schemas
 from policy.apply.progress import State, outcome_of
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Session:
     """A connection, and a planner that has the controller's settings."""
 
@@ -51,7 +52,7 @@ class Session:
         return await Inventories(self.planner.reader, Cache()).of(parent) if parent.kind.lower else {}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Forecast:
     """The plans of the given parents, and of the others that are affected. `unknown` has those whose Tenant cannot be read."""
 

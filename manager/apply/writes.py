@@ -2,13 +2,14 @@
 
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import field
 
 import orjson
 
 from apis.meta import Key, Manifest, Ref, text_at
 from apis.problems import Blocked, Gone, Stale
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.finalizers import set_finalizers
 from manager.kube.interfaces import Cluster, Resource
 from manager.kube.resources import RBAC_RESOURCES
@@ -19,7 +20,7 @@ ATTEMPTS = 5
 """How often a patch is tried while the controller writes the same object."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Write:
     """One apply. `live` is the object on which the plan is based."""
 

@@ -2,10 +2,11 @@
 
 import re
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from json import dumps
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.capsule.go_values import STRING, STRINGS, Binding, Unconvertible, Value
 from manager.render.gosyntax import OTHERWISE
 from manager.render.gotemplate.capsule import ALIASES
@@ -27,7 +28,7 @@ The action is then refused, with the expression as the remedy.
 """
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Function:
     """A format string over the arguments, and their allowed types. If `types` is None, the result may differ from Go's."""
 

@@ -4,11 +4,12 @@ Capsule fails on a missing key. An expression must fail there too, because an em
 """
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from enum import IntEnum
 from typing import Any
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.render import names
 from policy.capsule.permit_model import Reference, Spec
 from policy.capsule.permit_template import PRESERVE, Form
@@ -31,7 +32,7 @@ class Binding(IntEnum):
     OPERATOR = 2
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Value:
     """A Jinja2 expression. `schema` is the JSON Schema of its result, and is empty if the type is unknown."""
 

@@ -8,13 +8,13 @@ import binascii
 import json
 import math
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
 import click
 
 from apis.problems import Invalid
+from apis.values import value_class
 from manager.cli.common import plain
 from manager.common.yaml_writer import compact_yaml
 from manager.dryrun.files import STDIN, decode, parse_one, read_text
@@ -31,7 +31,7 @@ BEFORE = 70  # how many of them precede the caret
 NOW = "now"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Variables:
     """The variables of an expression: their types, and the values of those that have one."""
 
@@ -39,7 +39,7 @@ class Variables:
     values: Mapping[str, Any]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Evaluation:
     """The result of an expression: its checked type, its value and its cost."""
 

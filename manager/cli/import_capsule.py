@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 import click
 
+from apis.values import value_class
 from manager.cli.common import (
     FILE,
     Group,
@@ -40,7 +40,7 @@ def import_() -> None:
     """
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Options:
     names: tuple[str, ...]
     paths: tuple[str, ...]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import signal
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import UTC, datetime
 from time import monotonic
 from typing import TYPE_CHECKING
@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 import click
 
 from apis.problems import Problem
+from apis.values import value_class
 from manager.cli.common import (
     Progress,
     confirm,
@@ -168,7 +169,7 @@ async def _as_hook(cluster: ApiCluster, namespace: str, job: str | None) -> Asyn
         yield
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Uninstall:
     """The steps of one uninstall. A method that returns a number returns the exit code."""
 

@@ -5,7 +5,7 @@ import shlex
 import sys
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -16,6 +16,7 @@ from apis.kind import NATIVE
 from apis.meta import Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.app.connect import endpoint
 from manager.cli.common import say, until_signal
 from manager.cli.up_stack import live
@@ -34,7 +35,7 @@ from policy.chart_addresses import Network
 from policy.tenancy import TenantSource
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class UpSettings:
     """The options of `copyhold up`. If `port` is 0, a free port is chosen. If `data` is None, everything is kept in memory."""
 

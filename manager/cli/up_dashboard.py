@@ -16,6 +16,7 @@ from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from manager.cli.common import plain
 from manager.permits.status import phase_of, who
 from manager.reconcile.actions.outcome import Outcome
@@ -46,7 +47,7 @@ _OBVIOUS = frozenset({Reason.MISSING, Reason.FOREIGN, Reason.CHANGED, Reason.DRI
 """The reasons for a write. They describe the target before the write, so they are not shown after it."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class LastActivity:
     """The last action on a target, and its time."""
 
@@ -55,7 +56,7 @@ class LastActivity:
     at: datetime
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ActivityLine:
     """One event: its time, its object, a one-word summary, and a message."""
 
@@ -70,7 +71,7 @@ class ActivityLine:
         return plain(f"{self.at:%H:%M:%S} {self.word} {self.subject}{said}")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class TargetRow:
     """One target: its state (`reason`), the last action and its time, and the message of a failure."""
 
@@ -82,7 +83,7 @@ class TargetRow:
     at: datetime | None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ParentRow:
     """One parent. `ready` is True, False or Unknown, and `message` explains that state."""
 

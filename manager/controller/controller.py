@@ -4,7 +4,7 @@ import asyncio
 import random
 from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import datetime
 from time import monotonic
 from typing import Any
@@ -16,6 +16,7 @@ from apis.intent import Family
 from apis.kind import NATIVE, Kind, Parent
 from apis.meta import older
 from apis.problems import Gone, Problem, Stale, Unavailable
+from apis.values import value_class
 from manager.common.pacing import paced
 from manager.common.plan_memory import PlanMemory
 from manager.common.progress import Progress, ended
@@ -95,7 +96,7 @@ The parent is None if it is deleted, or if this replica reconciles it.
 """
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Options:
     """The controller's settings."""
 
@@ -116,7 +117,7 @@ class Options:
     platform: Preset = NO_PRESET
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Extensions:
     """What the application adds to the controller. A parent whose kind has no reconciler is ignored."""
 

@@ -9,6 +9,7 @@ from time import monotonic
 import structlog
 
 from apis.problems import Problem
+from apis.values import value_class
 from manager.kube.interfaces import Event, Resource
 from manager.kube.watch import Outage, WatchState
 from manager.kube.watch_view import Replace
@@ -36,7 +37,7 @@ class Informer:
     plural: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class StateHandler:
     """Handles each new state of a watch."""
 

@@ -9,6 +9,7 @@ from time import monotonic
 from typing import Generic, TypeVar
 
 from apis.parts import is_part
+from apis.values import value_class
 from policy.fairness import may_start
 from policy.plan.writing.backoff import follow
 
@@ -32,7 +33,7 @@ class Work:
         return self.whole or bool(self.units or self.parts)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Timer:
     """A delayed requeue. `due` is in the time of the event loop."""
 

@@ -1,12 +1,13 @@
 """Gives a running reconcile access to the controller's cache, queue, watches and Leases."""
 
 from collections.abc import Callable, Iterable, Set
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 
 from apis.kind import Parent
 from apis.meta import older
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.common.plan_memory import PlanMemory
 from manager.common.source_budget import SourceBudget
 from manager.controller.current_tenancy import current_tenancy
@@ -28,7 +29,7 @@ from manager.render.pool import Renderer
 from policy.account import Accounts
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ReplicaScheduler:
     """The `Scheduler` of a running controller. The protocol documents the methods."""
 

@@ -10,6 +10,7 @@ from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.parts import ANY_UNIT, part
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.controller.cache import Cache, is_ready, visible_change
 from manager.controller.queue import Queue
 from manager.kube.interfaces import Event, Resource
@@ -361,7 +362,7 @@ class Triggers:
         return {source for source in dropped if source not in self.sources}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Change:
     """One batch of changes of namespaces and Tenants."""
 

@@ -2,13 +2,13 @@
 
 import re
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from apis.meta import Manifest, text_at
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.dryrun.files import STDIN, name_of, parse, parse_one, read_text
 from manager.dryrun.syntax_errors import ODD_SPACE
 from policy.kube.strings import strings_in
@@ -22,7 +22,7 @@ _FORMS = {"apiVersion": re.compile(r"([A-Za-z0-9.-]+/)?[A-Za-z0-9.-]+"), "kind":
 _NO_OBJECT = "is not a Kubernetes object"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Found:
     """One object of a file. `where` is its location, such as `baseline.yaml line 12`. Documents are counted from 1."""
 
@@ -32,7 +32,7 @@ class Found:
     file: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Skipped:
     """A file or folder that is not read. `warning` is set if the objects are incomplete or different without it."""
 

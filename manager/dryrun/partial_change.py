@@ -1,11 +1,12 @@
 """Reads a cluster in which only some objects of a change have been written."""
 
 from collections.abc import Awaitable, Collection
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import TypeVar
 
 from apis.meta import Key, Manifest
 from apis.problems import Gone, Problem
+from apis.values import value_class
 from manager.common.pacing import gathered
 from manager.dryrun.layer import Layer
 from manager.dryrun.object_names import key_of
@@ -15,7 +16,7 @@ from policy.removal.containers import is_container
 T = TypeVar("T")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GivenObjects:
     """The objects that a command applies or deletes, and the cluster before that."""
 

@@ -18,12 +18,13 @@ it from managedFields, without the server's defaults.
 import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import TYPE_CHECKING, Any, Protocol
 
 from apis.intent import Identity
 from apis.meta import Manifest
 from apis.problems import Blocked, Conflict, Forbidden, Gone, ImpersonationDenied, Problem, Rejected
+from apis.values import value_class
 from manager.kube.interfaces import Actor, Cluster, Resource
 from manager.kube.permissions import is_allowed_for
 from manager.reconcile.applying.denials import Denials
@@ -62,7 +63,7 @@ if TYPE_CHECKING:  # it loads a part of the embedded cluster, which the Python l
 APPLIES = frozenset({Verb.CREATE, Verb.ADOPT, Verb.APPLY})
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class FieldChange:
     """One field that would have another value. None means that it is (or would be) absent, or that its value is withheld."""
 
@@ -71,7 +72,7 @@ class FieldChange:
     after: Any = None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Preview:
     """The changes that one decision would make. `taken` maps a field path to the field manager that owns it."""
 

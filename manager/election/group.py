@@ -1,12 +1,12 @@
 """Replicas that reconcile the same kinds form an election group. Each group has its own Leases, so groups do not compete."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
 from hashlib import sha256
 
 from apis.intent import Family
 from apis.kind import NATIVE, Kind
 from apis.meta import GROUP, Manifest
+from apis.values import value_class
 from policy.election.leases import MEMBER_PREFIX, SHARD_PREFIX
 from policy.election.placeholders import PLACEHOLDERS
 
@@ -18,7 +18,7 @@ READABLE = 40
 """The maximum length of the readable part of a group's name. A hash after it makes the name unique."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ElectionGroup:
     """`word` names the kinds of the group. It is empty for the replicas that reconcile all kinds of their API groups."""
 

@@ -27,6 +27,7 @@ from functools import partial
 from pathlib import Path
 from typing import Self
 
+from apis.values import value_class
 from manager.apimachinery.meta.status import StatusError, expired
 from manager.embedded.apiserver.http import Cut, Fault, Intercept
 from manager.embedded.apiserver.server import Answer, failure
@@ -52,7 +53,7 @@ def status_error(code: int, retry_after: int = 0) -> StatusError:
 # Selecting requests.
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Match:
     """Selects requests. An empty field matches everything.
 

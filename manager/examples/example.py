@@ -7,7 +7,7 @@ expect.yaml     the steps: requests, time that passes, and expectations (see `ma
 """
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from pathlib import Path
 from typing import Any
 
@@ -22,6 +22,7 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.stakater import v2template
+from apis.values import value_class
 from manager.dryrun.files import parse_one, read_text
 from manager.dryrun.manifests import Found, read
 from manager.examples.roles import bound_roles
@@ -39,7 +40,7 @@ _PERMITS = {
 }
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Setup:
     """The initial objects of an example: `cluster/*.yaml` in the order in which they can be applied, then `parent.yaml`."""
 
@@ -64,7 +65,7 @@ class Setup:
         return (*self.roles, *self.cluster, *self.parents)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Example:
     """A setup and its script. `applied` has the objects that each step applies, including those from files."""
 

@@ -1,7 +1,6 @@
 """Collects the objects that `copyhold up --load` applies from files and folders, in an order that a cluster accepts."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from pathlib import Path
 
 from apis.intent import Family, Identity
@@ -9,6 +8,7 @@ from apis.kind import NATIVE, find
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.dryrun.files import name_of, read_text
 from manager.dryrun.manifests import Found, Skipped, is_script, scan
 from manager.examples.example import CLUSTER, EXPECT, PARENT, Setup, accounts_of, script
@@ -23,7 +23,7 @@ SHOWN = 10
 """The maximum number of skipped files that one note lists."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Load:
     """The objects to apply, the API groups and ServiceAccounts that they need, and notes for the user."""
 

@@ -19,6 +19,7 @@ from apis.kind import find
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Gone, Invalid, Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.admission.serve import Serving
 from manager.admission.webhooks import WebhookScope
 from manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
@@ -47,7 +48,7 @@ AGES = timedelta(days=36500)
 """A time that is longer than the retention of any permit."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class StepResult:
     """The result of a step. `failure` is its error message, or empty on success. The steps after a failure are skipped."""
 
@@ -57,7 +58,7 @@ class StepResult:
     skipped: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ExampleResult:
     """The results of an example's steps, including the setup and the cleanup."""
 
@@ -76,7 +77,7 @@ class ExampleResult:
         return sum(step.seconds for step in self.steps)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class StepObserver:
     """Callbacks for progress. `begins` receives the step's number (from 1), the number of steps and the title."""
 
@@ -84,7 +85,7 @@ class StepObserver:
     ends: Callable[[StepResult], None] = lambda _result: None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RunOptions:
     """The options for running an example. `keep` accepts existing objects, and skips the cleanup.
 

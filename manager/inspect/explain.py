@@ -6,7 +6,7 @@ Secret values are shown as digests.
 """
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 from apis.kind import Parent
@@ -14,6 +14,7 @@ from apis.meta import Key, Manifest
 from apis.problems import Gone, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from manager.controller.cache import Cache
 from manager.controller.inventories import Inventories
 from manager.dryrun.folder import Folder
@@ -36,7 +37,7 @@ PERMIT_END = "the permit removes the target when it ends or is deleted, without 
 PERMIT_RELEASE = "the permit releases its fields when it ends or is deleted, and the object stays"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ParentClaim:
     """The relation of one parent to an object. `problem` is the reason why the parent cannot be rendered now."""
 
@@ -54,7 +55,7 @@ class ParentClaim:
     notes: tuple[str, ...] = ()  # about its removal
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Owned:
     """A field manager that owns the field. `parent` names its parent, if it is one of Copyhold's field managers."""
 
@@ -62,7 +63,7 @@ class Owned:
     parent: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Explanation:
     """The explanation of one object. `value` is the value of the field, or None if the field is absent."""
 
@@ -144,7 +145,7 @@ async def _parse_argument(reader: ClusterReader, word: str, namespace: str) -> t
     return resource, Key(resource.group, resource.kind, place, name)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Explainer:
     """Explains one field of a target, or the whole target if `path` is empty."""
 

@@ -5,7 +5,7 @@ This works for every type of Template. The effect of a parameter stays unknown i
 
 import json
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from enum import StrEnum
 from typing import Any
 
@@ -15,6 +15,7 @@ from apis.meta import Key, Manifest
 from apis.parts import is_single
 from apis.problems import Problem
 from apis.record import Record
+from apis.values import value_class
 from manager.dryrun.preview import changes
 from manager.kube.interfaces import Actor
 from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
@@ -40,7 +41,7 @@ class Effect(StrEnum):
     UNCLEAR = "may affect it: the Template did not render with any other value that was tried"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Influence:
     """The origin and the effect of one parameter. `paths` are the fields that it changes, if no field was specified."""
 
@@ -50,7 +51,7 @@ class Influence:
     paths: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Probe:
     """Renders one parent for the unit of one target."""
 

@@ -1,11 +1,12 @@
 """Finds the sources and the targets of Template Operator's instances by rendering them, because they may use Helm charts."""
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from apis.intent import Family, Group, Identity, Query
 from apis.kind import Kind, Parent, find
 from apis.meta import Key, Manifest
+from apis.values import value_class
 from manager.dryrun.folder import Folder
 from manager.dryrun.layer import Layer
 from manager.dryrun.manifests import Found
@@ -17,7 +18,7 @@ from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
 from policy.rbac.placeholders import UNKNOWN
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class InstanceOutline:
     """The sources and targets of one instance, and warnings if they may be incomplete."""
 

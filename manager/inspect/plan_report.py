@@ -8,7 +8,6 @@
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
 from enum import Enum, StrEnum, auto
 from typing import NamedTuple
 
@@ -16,6 +15,7 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import KEPT, Reason
+from apis.values import value_class
 from manager.dryrun.preview import Preview
 from manager.reconcile.planning.plan_context import UnitProblem
 from policy.apply.ordering import Order
@@ -61,7 +61,7 @@ class Wait(NamedTuple):
 CONFIRMATION = Wait("after a confirmation")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PlannedTarget:
     """The decision for one target, and the changes that it would make."""
 
@@ -154,7 +154,7 @@ class PlannedTarget:
         return "skipped" if self.reason in QUIET else "failed"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PlannedWave:
     """A wave that has not ended."""
 
@@ -164,7 +164,7 @@ class PlannedWave:
     promotion: bool = False  # it starts only after a promotion
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class OrderRisk:
     """Data that the whole change keeps, but that is deleted while only the `written` objects have changed."""
 
@@ -173,7 +173,7 @@ class OrderRisk:
     order: Order | None  # None if no order is safe
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PlanReport:
     """The plan of one parent."""
 
@@ -191,7 +191,7 @@ class PlanReport:
     risks: tuple[OrderRisk, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Omission:
     """A kind that the user may not read."""
 

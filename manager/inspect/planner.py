@@ -1,13 +1,14 @@
 """The inputs of a read-only command that runs the controller's planner."""
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime
 
 from apis.intent import Family
 from apis.kind import Parent
 from apis.meta import Key
 from apis.record import Record
+from apis.values import value_class
 from manager.controller.cache import Cache
 from manager.controller.inventories import Inventories
 from manager.controller.target_limit import TargetLimit
@@ -28,7 +29,7 @@ from policy.platforms import NO_PRESET, Preset
 from policy.tenancy import TenantSource
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Planner:
     """The inputs of planning. `progress` gets the current step. Without `charts`, no Helm chart is rendered."""
 

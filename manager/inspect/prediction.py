@@ -1,7 +1,7 @@
 """Predicts which old targets a reconcile would keep, from the previews of its applies. Health cannot be predicted."""
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence, Set
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime
 
 from apis.kind import Parent
@@ -9,6 +9,7 @@ from apis.meta import Key
 from apis.problems import Conflict
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from manager.common.pacing import gathered
 from manager.inspect.plan_report import PlannedTarget
 from manager.inspect.waits import WAITS, PastWaits, waiting
@@ -30,7 +31,7 @@ from policy.removal.evidence import NO_APPLIES, Applies, Evidence, InventoryView
 Look = Callable[[Decision], Awaitable[PlannedTarget]]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Prediction:
     """One preview of a parent. Plan with `records`, and pass the proposal to `targets`."""
 

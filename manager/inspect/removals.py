@@ -1,11 +1,12 @@
 """Finds what each cause of a removal would do to one target. The planner and the gates decide."""
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from apis.intent import Family, Pace
 from apis.meta import Manifest
 from apis.problems import Problem
+from apis.values import value_class
 from manager.dryrun.preview import Preview
 from manager.inspect.influence import Probe
 from manager.inspect.plan_report import CONFIRMATION, PlannedTarget
@@ -21,7 +22,7 @@ from policy.removal.containers import is_container
 from policy.stakater.v1deletion import leave
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Removal:
     """The result of one cause, or the problem that has prevented its prediction."""
 

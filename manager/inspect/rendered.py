@@ -1,11 +1,12 @@
 """Turns plans into the manifests that `copyhold render` prints."""
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 from apis.meta import Manifest
 from apis.problems import Problem
+from apis.values import value_class
 from manager.inspect.plan_report import PlanReport, PlanState
 from policy.ssa.payload import Desired
 
@@ -13,7 +14,7 @@ HIDDEN = "<hidden>"
 """Replaces a value. It is not valid base64, so an API server rejects a Secret that contains it."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Rendered:
     """One manifest, and the parent and field that it comes from. `hidden` is true if values were replaced."""
 

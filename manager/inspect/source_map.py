@@ -1,12 +1,12 @@
 """Locates a target's field in its Template: the unsubstituted field in `resources.manifests`, or the line of a Go template."""
 
 import json
-from dataclasses import dataclass
 from typing import Any
 
 from apis.intent import Family
 from apis.kind import find
 from apis.meta import Manifest, Ref
+from apis.values import value_class
 from manager.reconcile.rendering.desired import Rendering
 from manager.reconcile.rendering.rendered import RenderedInstance
 from manager.render.documents import Document, Origin
@@ -16,7 +16,7 @@ from policy.ssa.masking import is_secret
 from policy.ssa.payload import Desired
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class SourceLocation:
     """A location in a Template, such as `manifests[0].data.colour` or `gotemplate, line 7`. `text` is empty for a Secret."""
 

@@ -3,7 +3,6 @@
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
-from dataclasses import dataclass
 from time import monotonic
 
 import orjson
@@ -14,6 +13,7 @@ from apis.kind import NATIVE, Kind, kinds
 from apis.meta import GROUP, PROTECTED, TARGET_PREFIX, TENANT_LABEL, Manifest
 from apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.admission.fallback import kind_of
 from manager.admission.lifetime import find_owners
 from manager.admission.policies import POLICY, SELECTOR
@@ -34,7 +34,7 @@ TRIAL = "copyhold-trial"
 """The name of the objects in the dry runs that test the policies."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Installed:
     """The CRDs that an installation has created, and whether it has created the admission policies."""
 

@@ -2,10 +2,10 @@
 
 import asyncio
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Gone, Problem
+from apis.values import value_class
 from manager.install.release import Administrator, OwnedObject, check_parents, free, is_endangered, library_owners, living, whoami
 from manager.install.search import Search
 from manager.install.uninstall import MAX_CONCURRENT_RELEASES
@@ -18,7 +18,7 @@ from policy.removal.left_behind import Cleanup, cleanup_of, delete_command
 from policy.ssa.ownership import applied_by, is_library
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class LeftTarget:
     """One target of a deleted parent, and the cleanup for it."""
 

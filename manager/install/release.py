@@ -7,7 +7,6 @@ which `cluster-admin` has.
 """
 
 from collections.abc import Callable, Collection, Mapping
-from dataclasses import dataclass
 from urllib.parse import quote, urlencode
 
 import orjson
@@ -27,6 +26,7 @@ from apis.meta import (
 )
 from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Stale
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.addressing import request_info
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
@@ -100,7 +100,7 @@ async def _metadata(cluster: ApiCluster, kind: Kind) -> list[Manifest]:
         raise
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class OwnedObject:
     """An object, the names of its existing parents by UID, and the UIDs of its deleted parents."""
 
@@ -124,7 +124,7 @@ def check_parents(manifest: Manifest, alive: Mapping[str, str]) -> OwnedObject:
 # Unlocking an object.
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Administrator:
     """The user and the groups of the current credentials."""
 

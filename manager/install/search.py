@@ -1,10 +1,11 @@
 """Finds the objects with Copyhold's labels in all kinds, for the commands that cannot rely on an inventory."""
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from apis.meta import MANAGED, Manifest
 from apis.problems import Expired, Gone, Problem
+from apis.values import value_class
 from manager.kube.client import RESTARTS, ApiCluster
 from manager.kube.interfaces import Resource
 from manager.kube.retries import retry_on
@@ -12,7 +13,7 @@ from manager.kube.retries import retry_on
 Filter = Callable[[Manifest], bool]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Search:
     """The metadata of the objects, and the lists that failed."""
 

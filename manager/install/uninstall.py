@@ -12,7 +12,7 @@
 import asyncio
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import UTC, datetime
 from time import monotonic
 
@@ -22,6 +22,7 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from manager.admission.sync import remove as remove_policies
 from manager.election.group import served_by
 from manager.election.liveness import alive as alive
@@ -72,7 +73,7 @@ def of(families: frozenset[Family]) -> Only:
     return lambda parent: parent.kind.family in families
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class UninstallFailure:
     """A step that failed, and its error. The other steps were still run."""
 

@@ -6,7 +6,7 @@ of an API group is down, its kinds are reported as Unavailable, never as unknown
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import field
 from sys import intern
 from typing import Any
 
@@ -16,6 +16,7 @@ from apis.meta import split_api_version
 from apis.problems import Blocked, Forbidden, Gone, Unavailable
 from apis.reasons import Reason
 from apis.suggest import did_you_mean_kind
+from apis.values import value_class
 from manager.kube.interfaces import Resource
 
 REFRESH_INTERVAL = 3.0
@@ -30,7 +31,7 @@ Fetch = Callable[[str, str], Awaitable[bytes]]
 """`await fetch(path, accept)` returns the body of a GET, or raises a Problem."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Catalogue:
     """The result of discovery: the kinds in the server's order of preference, and the API groups that do not respond."""
 

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from time import monotonic
 from urllib.parse import quote, urlencode
 
@@ -11,6 +11,7 @@ import orjson
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Conflict, Gone, Invalid, Stale, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.client import ApiCluster
 from manager.kube.errors import RequestInfo
 from manager.kube.interfaces import Resource
@@ -28,7 +29,7 @@ _APPLY = "Accept: application/json\r\nContent-Type: application/apply-patch+yaml
 _MERGE = "Accept: application/json\r\nContent-Type: application/merge-patch+json\r\n"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class DynamicClient:
     """A client for one user. `user` is impersonated. If it is empty, the connection's own credentials are used.
 

@@ -24,7 +24,6 @@ new message is built from names, fields and reasons instead.
 import json
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any
 
 import orjson
@@ -81,7 +80,7 @@ class RequestInfo:
         return self.method != "GET"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Answer:
     request: RequestInfo
     code: int

@@ -1,7 +1,7 @@
 """The `ClusterReader` and `Cluster` protocols. Their methods raise only `apis.problems` errors, never a library's exceptions."""
 
 from collections.abc import AsyncGenerator, AsyncIterator, Callable
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Protocol, runtime_checkable
 
 from apis.intent import Identity
@@ -12,7 +12,7 @@ WRITE_TIMEOUT = 10.0
 """Seconds after which a write whose connection was closed can no longer be executed. The API server cancels it at that moment."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Resource:
     """A kind that the server serves, with the `verbs` from discovery. `short_names` are ignored in comparisons."""
 
@@ -37,7 +37,7 @@ class Resource:
         return f"{root}{place}/{self.plural}" + (f"/{name}" if name else "") + (f"/{subresource}" if subresource else "")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Actor:
     """The ServiceAccount that a request impersonates, and its parent's UID, by which admission recognizes the controller."""
 
@@ -54,7 +54,7 @@ class Event:
     object: Manifest
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Listing:
     """A complete list (all pages) and the resourceVersion from which a watch continues it."""
 

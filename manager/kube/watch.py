@@ -22,6 +22,7 @@ from enum import StrEnum
 from typing import Any, NoReturn
 
 from apis.problems import Expired, Forbidden, Gone, Problem, Unavailable
+from apis.values import value_class
 from manager.kube.interfaces import Cluster, Event, Listing, Pager, Resource
 from manager.kube.watch_view import Handler, View
 from manager.transport.connections import Interrupted
@@ -303,7 +304,7 @@ async def _served_version(cluster: Cluster, resource: Resource) -> Resource:
     return resource
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Query:
     """The requests for one selection of objects."""
 

@@ -5,19 +5,20 @@ from contextlib import aclosing
 from dataclasses import dataclass
 
 from apis.meta import Manifest, older
+from apis.values import value_class
 from manager.common.pacing import paced
 from manager.kube.interfaces import Event, Listing, Resource
 from policy.kube.history import continues, mark_of, marks_of, place_of, rewound
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Replace:
     """The initial list of all objects."""
 
     listing: Listing
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _DeliveredListing(Listing):
     """A list whose items are no longer in memory."""
 

@@ -11,6 +11,7 @@ from apis.meta import Key, Manifest, Model, Ref
 from apis.problems import Blocked, Invalid, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from manager.inspect.plan_report import PlannedTarget
 from manager.kube.addressing import object_path
 from manager.kube.client import ApiCluster
@@ -88,7 +89,7 @@ class Report:
         self.records, self.finalized = (), True
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Call:
     """The arguments of a call."""
 

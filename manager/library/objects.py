@@ -3,7 +3,6 @@
 import math
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
 from datetime import date
 from typing import Any, Protocol, TypeAlias
 
@@ -12,6 +11,7 @@ from pydantic import BaseModel
 from apis.invalid import path
 from apis.kind import find
 from apis.meta import GROUP, Manifest, Ref
+from apis.values import value_class
 from manager.library.errors import InvalidInput, InvalidOwner
 from manager.library.models import Place, converted, is_model, with_kind
 from policy.plan.deletion import ORPHANING
@@ -37,7 +37,7 @@ _SURROGATE = re.compile("[\ud800-\udfff]")
 _ACCEPTED = "a mapping, a pydantic model, or an object of kubernetes, kr8s or lightkube"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GivenOwner:
     """The fields that a call reads from the caller's copy of the owner. The rest is read from the API server."""
 

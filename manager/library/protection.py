@@ -1,11 +1,11 @@
 """Finds out whether a call can protect its targets. That needs Copyhold's admission policy, and the impersonation extra."""
 
 from contextlib import suppress
-from dataclasses import dataclass
 
 from apis.intent import CALLER, Identity
 from apis.meta import PARENT_EXTRA
 from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem
+from apis.values import value_class
 from manager.admission.fallback import kind_of
 from manager.admission.policies import API_VERSION, BINDING, POLICY, VALIDATING
 from manager.admission.protection import NAME
@@ -24,7 +24,7 @@ IMPERSONATES = "the connection impersonates a user: remove `as` from the kubecon
 UNVERIFIED = f"policy.protect may have no effect, because the caller cannot read the admission policy {NAME}: grant it get"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Protection:
     """Whether and how a call can protect its targets. `warning` applies if a group asks for protection."""
 

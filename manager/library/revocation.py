@@ -5,7 +5,7 @@ The records stay in the inventory, until a later call finds that their targets a
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import datetime
 from functools import partial
 
@@ -15,6 +15,7 @@ from apis.meta import Key, Ref
 from apis.problems import Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from manager.common.pacing import gathered
 from manager.kube.interfaces import Actor, Cluster
 from manager.kube.retries import retry_on
@@ -29,7 +30,7 @@ from policy.removal.expiry import has_ended, stated_keys
 from policy.ssa.ownership import observe
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Revocation:
     """Collects the writes, and a message for each target that remains. A failed target does not stop the others."""
 

@@ -1,13 +1,13 @@
 """Replaces the controller's cache, queue, watches and render workers for one call of the library."""
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
 from datetime import datetime
 
 from apis.intent import Group
 from apis.kind import Parent
 from apis.meta import Manifest
 from apis.problems import Invalid, Problem
+from apis.values import value_class
 from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.planning.plan_context import Dependencies, PlanContext
 from manager.reconcile.planning.planner import Proposal
@@ -42,7 +42,7 @@ class ConditionsOnly(Renderer):
         return verdicts
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class SingleCall:
     """The `Scheduler` of one call. Nothing is watched, and the caller ensures that only one process writes."""
 

@@ -1,10 +1,10 @@
 """Reads the version of the controller, and whether it runs."""
 
-from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
 
 from apis.problems import Forbidden, Gone, Invalid
+from apis.values import value_class
 from manager.election.group import ElectionGroup
 from manager.election.liveness import alive
 from manager.kube.interfaces import ClusterReader
@@ -22,7 +22,7 @@ class Health(StrEnum):
     UNKNOWN = "unknown"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ControllerHealth:
     """`detail` is the evidence. The version and the namespace are empty if they are unknown."""
 

@@ -7,7 +7,6 @@ start is therefore stored, and linked to the permit at the end.
 import sqlite3
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager
-from dataclasses import dataclass
 from datetime import datetime
 
 import orjson
@@ -15,6 +14,7 @@ import orjson
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.permits.status import place_of, status_of
 from policy.kube.timestamps import LATEST
 from policy.permits.activity import Granted, belongs_to_another, direct_link, flags_of, granted_by
@@ -59,7 +59,7 @@ SELECT shown, via FROM links JOIN requests ON requests.rowid = request WHERE per
 """
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Activity:
     """The requests under one permit. Each method can be called several times."""
 

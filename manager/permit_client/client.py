@@ -3,7 +3,6 @@
 import asyncio
 import json
 from collections.abc import Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from apis.copyhold import globalresourcepermittemplate, resourcepermit, resourcepermittemplate
@@ -12,6 +11,7 @@ from apis.kind import Kind
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.common.frontends import MANAGER
 from manager.kube.interfaces import Resource
 from manager.kube.resources import NAMESPACES
@@ -26,7 +26,7 @@ MAX_NAMESPACES = 50
 """If a user may not list a kind cluster-wide, each namespace is tried instead, up to this number of namespaces."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Readable:
     """The permits that the user may list. If those are not all, `only` names the namespaces that were read.
 

@@ -5,7 +5,6 @@ points it to.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +14,7 @@ from apis.copyhold.resourcepermit import KIND
 from apis.meta import Manifest
 from apis.problems import Gone, Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.dryrun.files import name_of, parse, read_text
 from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import CONFIG_MAPS
@@ -33,7 +33,7 @@ def is_file(word: str) -> bool:
     return word == STANDARD_INPUT or "/" in word or Path(word).is_file()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Line:
     """One line of JSON lines. `objects` is None if the line is not JSON."""
 
@@ -41,7 +41,7 @@ class Line:
     objects: tuple[Manifest, ...] | None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Archive:
     """The content of a file: all objects, including those in lists. `lines` is empty unless it has several JSON lines."""
 

@@ -2,9 +2,9 @@
 
 import re
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
 from typing import Any
 
+from apis.values import value_class
 from manager.common.frontends import plain
 from manager.render.text import Unreadable, document, whole
 
@@ -16,7 +16,7 @@ class InvalidValue(ValueError):
     """The text is not a value of the parameter's type. The message describes the expected value."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class SchemaProperty:
     """One property of a `paramSchema`."""
 

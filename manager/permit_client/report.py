@@ -1,10 +1,10 @@
 """Builds an access report: verifies the permits, selects their rows, and states what the report lacks."""
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
 from enum import StrEnum
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.permit_client.trail import check_entries
 from manager.permits.signing.verify import lacks_only_keys
 from manager.permits.status import place_of
@@ -30,7 +30,7 @@ class Trail(StrEnum):
     UNCHECKED = "unchecked"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Checked:
     """A permit's row, if it has one, and its first verification error."""
 
@@ -39,7 +39,7 @@ class Checked:
     error: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Checker:
     """Checks permits with these public keys, if there are any. It is hashable, so that the console can cache its results."""
 
@@ -57,7 +57,7 @@ class Checker:
         return Checked(row, Trail.VERIFIED if self.keys else Trail.UNCHECKED)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Report:
     """The rows in the order of their start. `failures` ignores the filters, because a forged permit could evade them."""
 

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING
+
+from apis.values import value_class
 
 if TYPE_CHECKING:
     from apis.problems import Problem
@@ -18,7 +19,7 @@ HOME = "default"
 """The namespace if neither an option nor the context names one, as in kubectl."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Session:
     """A connection to a server, the selected namespace, and the server's clock."""
 

@@ -9,6 +9,7 @@ from typing import Protocol
 from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.common.turns import Usage
 from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.actions.outcome import MAX_CONCURRENT_WRITES, Outcome
@@ -19,7 +20,7 @@ from manager.reconcile.state import ParentState
 from policy.plan.writing.backoff import ACCOUNT_GRACE
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Wait:
     """An object that Copyhold does not manage, and whose change triggers a reconcile of a unit."""
 
@@ -50,7 +51,7 @@ class Result:
         self.finished |= other.finished
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Clock:
     """The time of day in UTC, and monotonic seconds."""
 
@@ -92,7 +93,7 @@ class Scheduler(Protocol):
         """Update the target index with the response to a write."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Observer:
     """Callbacks for logs, Events, metrics and dashboards."""
 
@@ -107,7 +108,7 @@ class Observer:
     usage: Callable[[Parent], Usage] = lambda _parent: Usage()  # where its reconciles count
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ReconcileContext:
     """Everything that a reconcile needs besides the parent."""
 

@@ -1,9 +1,9 @@
 """The points at which an API group plugs into the standard reconciler."""
 
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.reconcile.applying.apply import Save
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.pruning.prune import prune_all
@@ -18,7 +18,7 @@ async def nothing(_ctx: ReconcileContext, _state: ParentState) -> None:
     """Adopt nothing: no other controller has managed these parents."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Hooks:
     """The steps that an API group can replace. The defaults are those of TenantResource and GlobalTenantResource."""
 

@@ -8,7 +8,6 @@ however many of its jobs wait.
 
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 from weakref import WeakValueDictionary
 
@@ -17,6 +16,7 @@ import orjson
 from apis.meta import Manifest, text_at
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.common.plan_memory import check_kept
 from manager.common.progress import rendering
 from manager.common.turns import TURN, Turn
@@ -39,7 +39,7 @@ GROWTH = 4
 """A batch grows by this factor until it no longer fits a frame."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Operation:
     request: Callable[[Sequence[Any]], Manifest]
     kin: Callable[[Any], Any]  # the template or expression that an item shares with others

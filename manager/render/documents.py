@@ -1,7 +1,7 @@
 """The inputs and outputs of rendering (jobs, copies and documents), and the view that templates have of an object."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from apis.intent import Group, OnMissingKey, WriteOptions
@@ -17,7 +17,7 @@ Path = tuple[str | int, ...]
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Copy:
     """An existing object that was read for `namespacedItems[query]`."""
 
@@ -27,7 +27,7 @@ class Copy:
     lineage: Lineage = NO_LINEAGE
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Job:
     """One group to render for one unit of its scope.
 
@@ -41,7 +41,7 @@ class Job:
     place: str = ""  # the field path of the group, for messages
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GroupOptions:
     """How the Go template of a group is executed."""
 
@@ -49,7 +49,7 @@ class GroupOptions:
     clocked: bool  # it may use the time and random values
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GoJob:
     """A Go template and its JSON data. `name` identifies the template in errors.
 
@@ -64,7 +64,7 @@ class GoJob:
     group: GroupOptions | None = None  # None for Template Operator's APIs
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class SubstitutionJob:
     """Manifests with `${X}` references, and the values of the references. A sequence that jobs share is sent once."""
 
@@ -72,7 +72,7 @@ class SubstitutionJob:
     values: Values
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ChartTexts:
     """The text fields of a Helm chart that may contain references, by field name.
 
@@ -86,7 +86,7 @@ class ChartTexts:
     sets: Sequence[tuple[str, str]] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ChartJob:
     """The text fields of a chart, and the values of their references."""
 
@@ -94,7 +94,7 @@ class ChartJob:
     values: Values
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Origin:
     """The output of a Go template that contains a document, and the document's index in it."""
 

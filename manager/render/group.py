@@ -2,13 +2,13 @@
 
 import re
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 import orjson
 
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.render import functions, jinja, template_warnings, text, unknown_names, wire
 from manager.render.computed import ComputedScalars
 from manager.render.insertion import Draft
@@ -24,7 +24,7 @@ KNOWN = unknown_names.VARIABLES
 NEEDS_CONDITION = "is available only in a group with policy.condition, which decides when a new value is written: add one"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CompiledGroup:
     """A group with its templates compiled."""
 

@@ -10,7 +10,6 @@ import operator
 import re
 from collections import OrderedDict
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
 from types import TracebackType
 from typing import Any
 
@@ -21,6 +20,7 @@ from jinja2.sandbox import ImmutableSandboxedEnvironment
 from jinja2.utils import missing
 from jinja2.visitor import NodeTransformer
 
+from apis.values import value_class
 from manager.render import gosyntax, layout, template_warnings, unknown_names
 from manager.render.functions import CLOCKED, DECODERS, FILTERS, GLOBALS, LONGEST, BadArguments, tojson
 from manager.render.lexer import COMMENT, ScriptLexer
@@ -265,7 +265,7 @@ def _plus(left: Any, right: Any) -> Any:
     return operator.add(left, right)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CompiledTemplate:
     """One template string. `whole` is true when it is one expression with nothing around it; `names` are those it reads."""
 

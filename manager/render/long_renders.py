@@ -8,11 +8,11 @@ import hashlib
 from collections import OrderedDict
 from collections.abc import Callable, Sequence
 from contextvars import ContextVar
-from dataclasses import dataclass
 
 import orjson
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.render import wire
 from manager.render.documents import GoJob
 from manager.render.requests import gojob_as_sent
@@ -26,7 +26,7 @@ KEPT = 32 * wire.MIB
 _ENTRY = 1024  # bytes of an entry without its text
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Entry:
     template: int  # the hash of the template's text
     answer: Manifest

@@ -1,10 +1,11 @@
 """The names that the templates of one group can read. Hints suggest only these."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+
+from apis.values import value_class
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Names:
     """The indexes of the context, and the parameters. `params` is None unless the group is in a permit template."""
 

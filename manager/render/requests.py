@@ -1,7 +1,7 @@
 """Encodes requests to a worker as JSON. An object that several jobs share is sent only once."""
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
@@ -9,12 +9,13 @@ from apis.intent import Engine, Group, Query
 from apis.meta import Manifest
 from apis.problems import Problem
 from apis.selector import Requirement, Selector
+from apis.values import value_class
 from manager.render.copies import copy_document
 from manager.render.documents import GoJob, Job
 from manager.render.names import NO_NAMES, Names
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PermitGroup(Group):
     """A group to check, with the names that its permit template defines for all groups."""
 

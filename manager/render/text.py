@@ -6,7 +6,6 @@ Unlike kubectl, this parser rejects duplicate map keys and tags other than the J
 
 import math
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from typing import Any
 
 import yaml
@@ -21,6 +20,7 @@ from yaml.events import (
 )
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
+from apis.values import value_class
 from policy.kube.yaml_scalars import scalar as scalar
 from policy.kube.yaml_scalars import whole as whole
 
@@ -40,7 +40,7 @@ class Unreadable(Exception):
         self.message = message
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Scalars:
     """The functions that convert unquoted and quoted scalars to values."""
 

@@ -3,7 +3,6 @@
 import math
 import re
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
@@ -11,6 +10,7 @@ from jinja2 import Undefined
 
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.render import functions, jinja, template_warnings
 from manager.render.jinja import CompiledTemplate, Failed
 from manager.render.names import NO_NAMES, Names
@@ -22,14 +22,14 @@ NODES = 100_000  # values of one document
 DEPTH = 64
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Static:
     """A part without templates, which is passed on unchanged."""
 
     value: Any
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Leaf:
     """A string that is a template."""
 
@@ -37,7 +37,7 @@ class Leaf:
     place: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Fields:
     """A map of which a key or a value is a template."""
 
@@ -45,7 +45,7 @@ class Fields:
     place: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ListNode:
     """A list of which an item is a template."""
 

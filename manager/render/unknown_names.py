@@ -5,12 +5,12 @@ A message quotes only the template's own text, and keys of objects that are know
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 from jinja2 import nodes
 
 from apis.suggest import closest, did_you_mean
+from apis.values import value_class
 from manager.render import gosyntax
 from manager.render.functions import CLOCKED, FILTERS, GLOBALS
 from manager.render.names import Names, field
@@ -36,7 +36,7 @@ _KUBERNETES = frozenset({"apiVersion", "kind", "metadata", "name", "namespace", 
 _UNKNOWN = object()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Access:
     """A chain of constant fields and indexes after a variable, such as `context.secrets[0].data`."""
 

@@ -1,9 +1,11 @@
 """Parses and compares semantic versions and constraints as sprig's library does (Masterminds/semver v3.3)."""
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 import re2  # type: ignore[import-untyped]
+
+from apis.values import value_class
 
 LARGEST = (1 << 64) - 1
 _TAILS = r"(-([0-9A-Za-z\-]+(?:\.[0-9A-Za-z\-]+)*))?(\+([0-9A-Za-z\-]+(?:\.[0-9A-Za-z\-]+)*))?"
@@ -21,7 +23,7 @@ class Improper(ValueError):
     """An invalid version or constraint."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Version:
     """`major.minor.patch-pre+metadata`; `original` is the text that it was read from."""
 
@@ -123,7 +125,7 @@ def _rank(part: str) -> tuple[int, int, str]:
     return (2 if part else 0, 0, part)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Constraint:
     """One comparison. `open_minor` and `open_patch` mark a part that is `x` or missing, and `open` is set if any part is."""
 

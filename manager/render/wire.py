@@ -3,9 +3,11 @@
 import os
 import sysconfig
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from importlib.util import find_spec
 from pathlib import Path
+
+from apis.values import value_class
 
 HEADER = 4  # bytes: the length of the frame that follows, big-endian
 MIB = 1 << 20
@@ -23,7 +25,7 @@ TEMPLATE_STEPS = 200_000_000
 """The default of `--max-template-steps`."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class WorkerLimits:
     """The limits of one worker. Sizes are in bytes, times in seconds."""
 

@@ -1,12 +1,12 @@
 """Reads the environment variables with which Template Operator's Deployments select controllers."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 
 from apis.intent import Family
 from apis.kind import Kind, kinds
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 
 OLD = "OLD_TEMPLATES_OPERATOR"
 ALL = "ENABLE_ALL_CONTROLLERS"
@@ -24,7 +24,7 @@ ACCOUNT = "SERVICE_ACCOUNT_NAME"
 TRUE, FALSE = frozenset({"1", "t", "true"}), frozenset({"", "0", "f", "false"})
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Switches:
     """The selected `kinds` and their API groups, without Copyhold's own. With `webhooks`, admission is served too."""
 

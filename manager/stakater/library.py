@@ -1,12 +1,13 @@
 """Access to the cached Templates, for the code that renders and validates them."""
 
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import datetime
 from typing import Generic, TypeVar
 
 from apis.intent import Family
 from apis.meta import Key, Manifest, Ref
+from apis.values import value_class
 from manager.controller.cache import Cache
 from manager.controller.status_loop import StatusLoop
 from manager.election.elector import Elector
@@ -22,7 +23,7 @@ from policy.stakater.frozen import mode
 T = TypeVar("T")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Library:
     """The sources of Templates and charts."""
 

@@ -14,7 +14,7 @@ The field length limits are those of the API server. Notes follow the rule of `a
 import asyncio
 from collections import OrderedDict, deque
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from enum import StrEnum
 from itertools import count
@@ -24,6 +24,7 @@ import structlog
 from apis.meta import GROUP, Manifest, Ref
 from apis.problems import Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.interfaces import Cluster, Resource
 from manager.telemetry.metrics import Metrics
 
@@ -65,7 +66,7 @@ class EventResult(StrEnum):
     FAILED = "failed"  # the write failed
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Notice:
     """The content of an Event about a parent. `action` is one word for the controller's action, such as `Apply`.
 
@@ -81,7 +82,7 @@ class Notice:
     labels: tuple[tuple[str, str], ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Bucket:
     """An immutable token bucket that has `tokens` at the time `at`."""
 
@@ -102,7 +103,7 @@ class Bucket:
         return self.at + max(1 - self.tokens, 0.0) * REFILL
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Series:
     """One Event on the server. `count` is how often it happened, and `written` is the count that the server has."""
 

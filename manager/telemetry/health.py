@@ -8,9 +8,9 @@ read the response. There is no authentication. Only the metrics name objects of 
 import asyncio
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
 from http import HTTPStatus
 
+from apis.values import value_class
 from manager.transport.listener import Connection, Listener
 from manager.transport.server import Answer, Received, plain
 
@@ -30,7 +30,7 @@ Ready = Callable[[], list[str]]
 """Returns one short line for each failing check, or an empty list if all pass."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Exposition:
     """A thread-safe function that returns the metrics, and their content type."""
 

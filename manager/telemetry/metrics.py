@@ -9,7 +9,7 @@ deleted object leaves no series.
 import platform
 from collections import Counter as Sums
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from functools import cache
 from importlib.metadata import PackageNotFoundError, version
 
@@ -27,6 +27,7 @@ from prometheus_client.core import GaugeMetricFamily
 from prometheus_client.registry import Collector
 
 from apis.meta import GROUP, Ref
+from apis.values import value_class
 from manager.telemetry.notifications import NotificationMetrics
 from manager.telemetry.usage import ParentUsage
 
@@ -48,7 +49,7 @@ APPROVAL_BUCKETS = (1, 10, 60, 300, 900, 3600, 4 * 3600, 24 * 3600, 7 * 24 * 360
 REMOVAL_BUCKETS = (0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 3600)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Share:
     """The metric values of one parent.
 

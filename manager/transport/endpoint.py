@@ -1,12 +1,13 @@
 """Types for the HTTP client: a server's address and TLS settings, the credentials, and the response."""
 
 import ssl
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import NamedTuple, Protocol
 from urllib.parse import quote
 
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.transport.proxy import Proxy, authority
 from manager.transport.tls import client_context
 
@@ -40,7 +41,7 @@ class TlsRenewal(Protocol):
         ...
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Anonymous:
     """No credentials in headers. For servers without authentication, and for a client certificate that never changes."""
 
@@ -53,7 +54,7 @@ class Anonymous:
         return False
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Bearer:
     """A token that never changes."""
 
@@ -71,7 +72,7 @@ class Bearer:
         return "Bearer(token=...)"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _WithLines:
     """Credentials that are followed by constant header lines."""
 
@@ -86,7 +87,7 @@ class _WithLines:
         return await self.credentials.renew(None if refused is None else refused.removesuffix(self.lines))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class As:
     """Credentials that impersonate a user, from `--as` or from `as` in a kubeconfig. They need the verb `impersonate`.
 
@@ -120,7 +121,7 @@ class As:
         return _WithLines(own, "".join(f"Impersonate-{name}: {value}\r\n" for name, value in headers if value))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Endpoint:
     """The address of a server, and how to connect to it.
 

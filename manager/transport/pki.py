@@ -3,7 +3,7 @@
 import ssl
 import tempfile
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import datetime, timedelta
 from ipaddress import ip_address
 from pathlib import Path
@@ -13,13 +13,15 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
+from apis.values import value_class
+
 BACKDATED = timedelta(days=1)
 """How far a certificate is backdated, because a client's clock may be behind."""
 
 END = "-----END CERTIFICATE-----\n"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Pair:
     """A certificate and its private key, as PEM."""
 

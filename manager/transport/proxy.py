@@ -4,19 +4,20 @@ import re
 import ssl
 from base64 import b64encode
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_network
 from urllib.parse import quote, unquote_to_bytes, urlsplit
 
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 
 PORTS = {"http": 80, "https": 443, "socks5": 1080, "socks5h": 1080}
 _HOST = re.compile(r"[\w.:%-]+", re.ASCII)
 _WITH_PORT = re.compile(r"\[(.*)\](?::(\d*))?|([^:]*):(\d*)")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Url:
     """The parts of a URL. `path` and `query` are percent-encoded."""
 
@@ -34,7 +35,7 @@ class Url:
         return basic(self.username, self.password) if self.username or self.password else ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Proxy:
     """A proxy. `source` names the setting that selected it, for messages. `tls` verifies an https:// proxy.
 

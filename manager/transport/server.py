@@ -1,11 +1,12 @@
 """The request and response types of the HTTP servers, and the embedded cluster's HTTP/1.1 request parser."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from http import HTTPStatus
 from typing import Any, NamedTuple
 
 import httptools
+
+from apis.values import value_class
 
 LONGEST_HEADERS = 1 << 20
 """The maximum size of the request line and the headers together, in bytes."""
@@ -90,7 +91,7 @@ class Receiver:
             raise httptools.HttpParserError("headers too long")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Answer:
     """A complete HTTP response."""
 

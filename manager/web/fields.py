@@ -3,13 +3,13 @@
 import json
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 from apis.copyhold.duration import validate_extended
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.permit_client.parameters import InvalidValue, SchemaProperty, open_ended, parameters, parse_value
 from policy.kube.timestamps import format_time, parse_time
 
@@ -21,7 +21,7 @@ _SCALARS = ("string", "integer", "number")
 _LONG = 256  # a string with a greater maxLength gets several lines
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Field:
     """One input. `key` is its name in the form."""
 

@@ -8,7 +8,7 @@ import hashlib
 import re
 from base64 import urlsafe_b64encode
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from pathlib import Path
 from typing import Any, NamedTuple, cast
 from urllib.parse import quote_plus, urlencode
@@ -21,6 +21,7 @@ from yarl import URL
 
 from apis.problems import Forbidden, Invalid, Problem, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.auth.issuer import ERRORS, FORM, Issuer, json_of
 from manager.transport.endpoint import Response
 from manager.transport.proxy import basic
@@ -45,7 +46,7 @@ _CLAIM_REMEDIES = dict.fromkeys(("exp", "iat", "nbf"), _CLOCKS) | {
 }
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class OidcClient:
     """The console's registration at the provider. `forward` is `id` or `access`: the token that the API server gets."""
 
@@ -57,7 +58,7 @@ class OidcClient:
     forward: str = "id"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Token:
     """The token for the API server, and its expiry in seconds since 1970."""
 

@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from math import ceil
 from typing import Any, Generic, TypeVar
 
@@ -11,6 +10,7 @@ from yarl import URL
 
 from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Stale
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.web.rendering import html
 from manager.web.viewer import Viewer
 
@@ -27,7 +27,7 @@ def http_status(problem: Problem) -> int:
     return next((status for kind, status in _STATUS if isinstance(problem, kind)), 503)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Slice(Generic[T]):
     """A part of a long list, and the links to its neighbours."""
 
@@ -38,7 +38,7 @@ class Slice(Generic[T]):
     next: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Site:
     """The settings that all pages of a console share. `root` starts and ends with a slash."""
 
@@ -47,7 +47,7 @@ class Site:
     shared: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Page:
     """A request. In `copyhold up`, the query parameter `as` selects one of several users, so each tab can have its own."""
 

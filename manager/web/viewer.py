@@ -6,12 +6,13 @@ import weakref
 from collections import deque
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import UTC, datetime
 from typing import Any, TypeVar, cast
 
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
+from apis.values import value_class
 from manager.common.frontends import report_retry
 from manager.kube.client import PAGE, ApiCluster
 from manager.kube.clock import ServerTime
@@ -46,7 +47,7 @@ CONNECTIONS = 3
 """The connections for each user, not counting watches. A TLS connection has buffers of several hundred kB."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Found:
     """The objects that the user may list.
 

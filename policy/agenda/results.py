@@ -1,10 +1,10 @@
 """The results of the steps of a reconcile, and the events that arrive between them."""
 
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass
 
 from apis.meta import Key
 from apis.problems import Problem
+from apis.values import value_class
 from policy.plan.decide import Decision
 from policy.plan.order import Plan
 
@@ -12,7 +12,7 @@ Units = frozenset[str] | None
 """Some units of a parent, or None for all."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Batch:
     """Units that are planned and written together."""
 
@@ -21,7 +21,7 @@ class Batch:
     divided: bool = False  # other batches are planned separately, so they must not be able to contradict this one
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Selected:
     """The units to reconcile. Without `divided`, they are one batch."""
 
@@ -32,7 +32,7 @@ class Selected:
     batch_size: int = 1
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Planned:
     """The decisions for a batch."""
 
@@ -43,7 +43,7 @@ class Planned:
     problems: Sequence[tuple[str, Problem]] = ()  # the units that need a retry
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Written:
     """A batch has no more writes in flight. Its records may have changed the size of the next batches."""
 
@@ -51,33 +51,33 @@ class Written:
     batch_size: int = 1
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class BudgetChecked:
     """The removals, with a Skip in place of each one that the delete budget blocks."""
 
     removals: Sequence[Decision]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Pruned:
     """No more removals are in flight."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Triggered:
     """Watch events have triggered these units."""
 
     units: frozenset[str]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Entangled:
     """The units affect others, so more units must be planned together."""
 
     batch: Batch | None = None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ParentBlocked:
     """A problem blocks the whole parent, and belongs in its status."""
 
@@ -85,12 +85,12 @@ class ParentBlocked:
     batch: Batch | None = None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Interrupted:
     """A user has cordoned, deleted or edited the parent."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Failed:
     """A step has raised an error, such as a failed save of the inventory."""
 

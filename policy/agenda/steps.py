@@ -4,8 +4,9 @@
 """
 
 from collections.abc import Collection
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
+from apis.values import value_class
 from policy.agenda.batching import LANES, next_batch
 from policy.agenda.results import Batch, Entangled, Planned, StepResult, Stop
 from policy.agenda.state import Agenda, Backlog, Extent, Phase, after
@@ -29,21 +30,21 @@ class CompleteRendering:
         self.removals: Collection[Decision] = agenda.removals.values()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Widen:
     """Select the units, for the first time or again."""
 
     extent: Extent
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PlanBatch:
     """Render, observe and decide."""
 
     batch: Batch
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Write:
     """Record and apply the targets of a batch."""
 
@@ -56,26 +57,26 @@ class Write:
         return self.planned.batch
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CheckBudget:
     """Count all removals against the delete budget."""
 
     removals: Collection[Decision]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Prune:
     """Pass the removals to the removal rule, and execute those that it allows."""
 
     rendering: CompleteRendering
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Wait:
     """Wait for the result of a running step."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Report:
     """End the reconcile."""
 

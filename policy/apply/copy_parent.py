@@ -1,7 +1,7 @@
 """The GlobalTenantResource that `copyhold copy` writes."""
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from hashlib import sha256
 
 from apis.copyhold.globaltenantresource import KIND
@@ -11,12 +11,13 @@ from apis.meta import Manifest, Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.selector import Selector
+from apis.values import value_class
 
 _READABLE = 48
 """How many characters of the source's name fit into a name of 63 characters."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CopyRequest:
     """The arguments of the command. Without `patterns` and `selector`, all namespaces get a copy."""
 

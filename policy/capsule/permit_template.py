@@ -13,6 +13,7 @@ from apis.intent import Identity
 from apis.invalid import explain
 from apis.meta import Manifest
 from apis.problems import Blocked
+from apis.values import value_class
 from policy.account import Accounts, resolve_account
 from policy.capsule.metadata import IDENTITY, converted_metadata, non_empty, without_unset
 from policy.capsule.permit_kinds import TEMPLATES
@@ -48,7 +49,7 @@ class Converted:
     errors: list[str] = field(default_factory=list)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GoText:
     """A Go template at the field `place` of a spec. If it is `secret`, no message may quote its strings."""
 

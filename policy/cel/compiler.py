@@ -5,9 +5,9 @@ not apply, the general functions in `operators` compute the result or report the
 """
 
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
 from typing import Any
 
+from apis.values import value_class
 from policy.cel import operators, regex, types
 from policy.cel.budget import FAILURE, Budget
 from policy.cel.calls import certain, chosen, fixed
@@ -50,7 +50,7 @@ PATTERNS = frozenset({"find", "findAll", "matches"})  # functions whose last arg
 _CONVERTED = (types.TIMESTAMP, types.DURATION)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Compiled:
     """A closure, its cost without comprehension steps, and whether it uses the budget of its frame."""
 

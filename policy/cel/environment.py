@@ -1,9 +1,9 @@
 """Declares what an expression can use: typed variables, functions, constants, macros and limits."""
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 from functools import cache
 
+from apis.values import value_class
 from policy.cel import types
 from policy.cel.library import Library, Macro, NamedConstant, Overload
 from policy.cel.parse import Limits
@@ -13,7 +13,7 @@ from policy.cel.values import TypeValue
 LIMITS = Limits()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Vocabulary:
     """The functions, methods (overloads that are called on a value), constants and macros of a set of libraries."""
 
@@ -23,7 +23,7 @@ class Vocabulary:
     macros: Mapping[tuple[str, bool], Macro]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Environment:
     """The declarations and options with which an expression is compiled.
 

@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from types import MappingProxyType
 from typing import Any
 
+from apis.values import value_class
 from policy.cel.syntax import Call, Node
 from policy.cel.types import Type
 
@@ -22,7 +23,7 @@ Fresh = Callable[[], int]
 Expander = Callable[[Call, Fresh], Node | None]  # None means that the macro does not apply to the call
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Signature:
     """The parameter types and the result type of a call, for the type checker."""
 
@@ -34,7 +35,7 @@ class Signature:
         return self.parameters if len(self.parameters) == count else None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Overload(Signature):
     """One way to call a function.
 
@@ -66,7 +67,7 @@ class Function:
         object.__setattr__(self, "overloads", overloads)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class NamedConstant:
     """A named constant, such as the type name `int`."""
 
@@ -74,7 +75,7 @@ class NamedConstant:
     value: Any
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Macro:
     """A call that is rewritten before type checking. `arguments` are the allowed argument counts, without the receiver."""
 
@@ -84,7 +85,7 @@ class Macro:
     member: bool = True
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Library:
     """The declarations of one library. The name of each opaque type in `types` is also declared as a constant."""
 

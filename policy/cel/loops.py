@@ -1,16 +1,16 @@
 """Builds the closures for comprehension macros. Each step is charged, and errors are absorbed where CEL requires it."""
 
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass
 from typing import Any
 
+from apis.values import value_class
 from policy.cel.budget import FAILURE, MESSAGE, Budget
 from policy.cel.error import CelError, Exhausted
 from policy.cel.frame import BUDGET, Closure, Frame
 from policy.cel.values import LISTS, Key, as_key, key_of
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Parts:
     """A compiled comprehension: its collection, the slots of its variables, its test and body, and the cost of a step."""
 

@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass, field
 
+from apis.values import value_class
 from policy.cel.library import NamedConstant as Named
 from policy.cel.library import Overload
 from policy.cel.types import DYN, Type
@@ -9,7 +10,7 @@ from policy.cel.types import DYN, Type
 FIRST_SLOT = 2  # the index of the first variable in a frame; see `policy.cel.frame`
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Variable:
     """A reference to a variable of the environment."""
 
@@ -17,14 +18,14 @@ class Variable:
     type: Type
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Local:
     """A reference to a variable of a comprehension or binding, which is stored in a slot of the frame."""
 
     slot: int
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Candidates:
     """The overloads that a call can refer to. If `qualified` is set, the target is part of the name, not an argument."""
 
@@ -32,7 +33,7 @@ class Candidates:
     qualified: bool
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Unknown:
     """An unknown name, which fails at evaluation. It occurs only in expressions without type checking."""
 

@@ -5,8 +5,8 @@ fields (a word in backticks after a dot). Message literals are recognised and re
 """
 
 from collections.abc import Container, Mapping
-from dataclasses import dataclass
 
+from apis.values import value_class
 from policy.cel import types
 from policy.cel.error import CelError
 from policy.cel.library import Macro
@@ -34,7 +34,7 @@ from policy.cel.syntax import (
 from policy.cel.tokens import END, Token, number, string, tokens
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Limits:
     """The size limits of an expression: characters, levels of nesting, and tokens (`words`)."""
 

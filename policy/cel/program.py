@@ -3,9 +3,9 @@
 import threading
 from collections import OrderedDict
 from collections.abc import Mapping
-from dataclasses import dataclass
 from typing import Any
 
+from apis.values import value_class
 from policy.cel import types
 from policy.cel.budget import LIMIT, Budget
 from policy.cel.check import check
@@ -22,7 +22,7 @@ UNSPENT = Budget(0)  # for programs that never use their budget
 _ATOMS = frozenset({bool, str, type(None)})
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Program:
     """A compiled expression. `names` are the variables that it reads, and `result_type` is its inferred type.
 

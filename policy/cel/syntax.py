@@ -3,9 +3,9 @@
 A chain (`a && b && c`, `a + b - c`, `p ? x : q ? y : z`) is a single node, so its length does not add depth.
 """
 
-from dataclasses import dataclass
 from typing import Any, Literal
 
+from apis.values import value_class
 from policy.cel.types import Type
 
 LoopKind = Literal["all", "exists", "exists_one", "map", "filter", "transformMap", "transformMapEntry"]
@@ -20,7 +20,7 @@ class ParseError(Exception):
         self.at = at
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Node:
     """A syntax node. `id` is unique in its tree, and `at` is the offset that errors point to."""
 
@@ -28,7 +28,7 @@ class Node:
     at: int
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Constant(Node):
     """A literal."""
 
@@ -36,14 +36,14 @@ class Constant(Node):
     type: Type
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Name(Node):
     """A name; `.x` with a leading dot is looked up outside of comprehensions and containers."""
 
     name: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Select(Node):
     """`operand.field`, or `operand.?field` when optional."""
 
@@ -52,7 +52,7 @@ class Select(Node):
     optional: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Has(Node):
     """`has(operand.field)`."""
 
@@ -60,7 +60,7 @@ class Has(Node):
     field: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Index(Node):
     """`operand[index]`, or `operand[?index]` when optional."""
 
@@ -69,7 +69,7 @@ class Index(Node):
     optional: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Call(Node):
     """`name(arguments)`, or `target.name(arguments)`."""
 
@@ -78,7 +78,7 @@ class Call(Node):
     arguments: tuple[Node, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Step:
     """An operand after the first in a chain, with its operator and the operator's offset."""
 
@@ -88,7 +88,7 @@ class Step:
     operand: Node
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Chain(Node):
     """Two or more operands, joined by left-associative operators of the same precedence."""
 
@@ -96,7 +96,7 @@ class Chain(Node):
     rest: tuple[Step, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Logic(Node):
     """`a && b && ...` or `a || b || ...`."""
 
@@ -104,7 +104,7 @@ class Logic(Node):
     operands: tuple[Node, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Unary(Node):
     """`!operand` or `-operand`."""
 
@@ -112,7 +112,7 @@ class Unary(Node):
     operand: Node
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Branch:
     """`test ? value`, with the offset of the `?`."""
 
@@ -121,7 +121,7 @@ class Branch:
     value: Node
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Choice(Node):
     """`test ? value : test ? value : otherwise`."""
 
@@ -129,7 +129,7 @@ class Choice(Node):
     otherwise: Node
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ListItem:
     """An element of a list literal. An optional element is omitted if it is absent."""
 
@@ -137,14 +137,14 @@ class ListItem:
     optional: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ListOf(Node):
     """`[a, ?b]`."""
 
     items: tuple[ListItem, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Entry:
     """An entry of a map literal. An optional entry is omitted if its value is absent."""
 
@@ -153,14 +153,14 @@ class Entry:
     optional: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class MapOf(Node):
     """`{a: b, ?c: d}`."""
 
     entries: tuple[Entry, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Loop(Node):
     """A comprehension: `over.kind(variables..., test, body)`; `test` is None where the macro has none."""
 
@@ -171,7 +171,7 @@ class Loop(Node):
     body: Node
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Bind(Node):
     """`cel.bind(variable, value, body)`."""
 
@@ -180,7 +180,7 @@ class Bind(Node):
     body: Node
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class OptionalMap(Node):
     """`target.optMap(variable, body)`; `flat` for `optFlatMap`, whose body is an optional itself."""
 

@@ -1,8 +1,8 @@
 """Splits an expression into tokens, and converts literals to values."""
 
 import re
-from dataclasses import dataclass
 
+from apis.values import value_class
 from policy.cel.syntax import ParseError
 from policy.cel.values import UINT_MAX, UInt
 
@@ -24,7 +24,7 @@ _PATTERN = re.compile(
 )
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Token:
     """A token. `kind` is the name of a group in `_PATTERN`, or the text itself for operators and `in`."""
 

@@ -4,10 +4,11 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from apis.values import value_class
 from policy.cel.error import CelError
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Type:
     """A type with its CEL name (`int`, `list`, `net.IP`) and its parameters. `variable` marks a type variable."""
 

@@ -16,12 +16,12 @@ A `bool` map key is wrapped in a Key, because Python treats True and 1 as the sa
 """
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from datetime import datetime, timedelta
 from math import isnan
 from types import NoneType
 from typing import Any, ClassVar
 
+from apis.values import value_class
 from policy.cel import types
 from policy.cel.budget import Budget
 from policy.cel.error import CelError
@@ -39,14 +39,14 @@ class UInt(int):
     __slots__ = ()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class TypeValue:
     """A type as a value, such as the result of `type(1)` or the name `int`."""
 
     name: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Optional:
     """A value that may be absent."""
 
@@ -93,7 +93,7 @@ class KeyedList(list[Any]):
         return KeyedList(merged.values(), self.key)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Key:
     """A bool as the key of a map."""
 

@@ -1,8 +1,10 @@
 """Decides from the results of Lease requests whether a replica can hold Leases. A healthy replica may have no shard."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import NamedTuple
+
+from apis.values import value_class
 
 
 class Streak(NamedTuple):
@@ -13,7 +15,7 @@ class Streak(NamedTuple):
     cause: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Attempts:
     """The results since the replica began to compete for shards. `lease` is always the duration of a Lease."""
 

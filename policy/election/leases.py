@@ -15,10 +15,11 @@ Lease for each of the `placeholders`. They change only the assignment, so the gu
 """
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from enum import Enum, auto
 
 from apis.meta import older
+from apis.values import value_class
 from policy.election.membership import owner
 from policy.election.placeholders import PLACEHOLDERS, joining_order
 
@@ -26,7 +27,7 @@ SHARD_PREFIX = "copyhold-shard-"
 MEMBER_PREFIX = "copyhold-member-"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Terms:
     """The timing of the protocol, in seconds."""
 
@@ -60,7 +61,7 @@ class Terms:
         return self.lease - self.margin
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Lease:
     """A Lease as the server stores it. `holder` is empty if the Lease is free."""
 
@@ -74,7 +75,7 @@ class Lease:
     outdated: bool = False  # an older release wrote it
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ObservedLease:
     """A Lease, and the time at which this replica first saw this version.
 
@@ -95,7 +96,7 @@ class LeasePhase(Enum):
     DRAINED = auto()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class LeaseTerm:
     """A tenure: an uninterrupted period in which this replica holds a shard."""
 
@@ -118,7 +119,7 @@ class LeaseVerb(Enum):
     DRAIN = auto()  # ask the main loop to finish its work for this shard
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class LeaseAction:
     """One action. `lease` is the Lease to replace or delete, or None to create it. `shard` is -1 for a member Lease."""
 
@@ -129,7 +130,7 @@ class LeaseAction:
     placeholder: str = ""  # the holder to write instead of this replica
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ElectionState:
     """The state of one replica (its "view"): its identity, the Leases that it has seen, and its tenures."""
 

@@ -1,11 +1,12 @@
 """A finding: what is wrong or waits, since when, for which namespaces, and the action that ends it."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from enum import IntEnum, StrEnum
 
 from apis.kind import Parent
 from apis.meta import Manifest
+from apis.values import value_class
 from policy.kube.timestamps import parse_time
 
 GRACE = timedelta(minutes=1)
@@ -30,7 +31,7 @@ class Action(StrEnum):
     REVIEW = "review"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Places:
     """The affected namespaces. If they are not `complete`, any other namespace may be affected too."""
 
@@ -50,7 +51,7 @@ class Finding:
     command: str
     detail: str = ""
     since: datetime | None = None
-    places: Places = Places()
+    places: Places = field(default_factory=Places)
     action: Action | None = None
 
     def concerns(self, namespace: str) -> bool:

@@ -10,7 +10,7 @@ They differ from kstatus on purpose:
 """
 
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from itertools import chain
 from typing import Any
 
@@ -18,6 +18,7 @@ from apis.meta import RBAC, Key, Manifest
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import MESSAGE_LIMIT, Record
+from apis.values import value_class
 from policy.health.conventions import UNOBSERVED, is_behind, may_be_outdated, read_status
 from policy.kube.conditions import cut
 from policy.record_index import UNJUDGED_NOTE
@@ -25,7 +26,7 @@ from policy.ssa.ownership import MANAGER_PREFIX
 from policy.ssa.payload import Desired
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Health:
     """The health of an object.
 

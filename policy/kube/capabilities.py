@@ -1,8 +1,10 @@
 """The version and the APIs of a cluster, as a Helm chart sees them in `.Capabilities`."""
 
 from collections.abc import Collection
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import NamedTuple
+
+from apis.values import value_class
 
 
 class ServedKind(NamedTuple):
@@ -15,7 +17,7 @@ class ServedKind(NamedTuple):
     namespaced: bool
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Capabilities:
     """`version` is the server's `gitVersion`. `stale` has the API groups whose server does not answer."""
 

@@ -6,8 +6,10 @@ UTF-8 is a surrogate (`surrogateescape`).
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Final
+
+from apis.values import value_class
 
 _UNRESERVED: Final = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.~"
 # The bytes that need no escape in each part of a URL.
@@ -41,7 +43,7 @@ class UrlError(ValueError):
         return self.go_format.format(*(quote(_decode(argument)) for argument in self.arguments))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GoUrl:
     """Go's `url.URL`. The host, path and fragment are unescaped. `userinfo` is escaped, and None if the URL has no user."""
 

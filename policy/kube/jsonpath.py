@@ -14,6 +14,8 @@ from functools import lru_cache
 from operator import eq, ge, gt, le, lt, ne
 from typing import Any, TypeAlias
 
+from apis.values import value_class
+
 LONGEST = 2048
 """The maximum number of characters in a path."""
 
@@ -52,7 +54,7 @@ class VisitBudget:
 Step: TypeAlias = Callable[[list[Any], VisitBudget], list[Any]]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class JsonPath:
     """A parsed path."""
 

@@ -1,13 +1,13 @@
 """Lists exactly the removals that a value of the annotation `copyhold.dev/confirm-prune` would confirm."""
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 
 from apis.intent import Deletion
 from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Key
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from policy.kube.contents import Stake, has_data, stake_of
 from policy.record_index import RecordIndex
 from policy.removal.confirmations import waiting_digest
@@ -21,7 +21,7 @@ _CAUSES = {
 }
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Removal:
     """`verb` is delete, recreate, release or orphan. `loss` describes the data that is deleted, if any."""
 
@@ -30,7 +30,7 @@ class Removal:
     loss: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Confirmation:
     """The removals of one digest, with the data first. The digest confirms nothing once they have changed."""
 

@@ -2,11 +2,12 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import NamedTuple
 
 from apis.reasons import Reason
 from apis.record import SHARED, Record
+from apis.values import value_class
 from policy.overview.states import Standing, State, assess
 
 
@@ -26,7 +27,7 @@ class Cell(NamedTuple):
     remedy: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Row:
     """The targets in one namespace, or the cluster-scoped ones of one unit. `standing` is the state of their unit."""
 

@@ -1,13 +1,13 @@
 """Decides which requests of an audit log were made under a permit, and which of them an auditor should read first."""
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
 from datetime import datetime, timedelta
 from enum import StrEnum
 from itertools import chain, pairwise
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
+from apis.values import value_class
 from policy.kube.timestamps import LATEST, format_time, later, parse_time
 from policy.permits.audit_event import AuditEvent, User
 from policy.permits.reasons import TransitionReason
@@ -36,7 +36,7 @@ class Flag(StrEnum):
     WRITE = "Write"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Granted:
     """When a permit granted access, and through which bindings."""
 

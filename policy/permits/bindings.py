@@ -8,16 +8,16 @@
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from typing import NamedTuple
 
 from apis.meta import Manifest
+from apis.values import value_class
 from policy.permits.grants import grant_of, unresolved
 from policy.permits.indirect_grants import IndirectGrant
 from policy.permits.roles import Binding, Role, RoleKey, rules_of, takers
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RbacObjects:
     """The targets of a permit that grant permissions. Roles and bindings are shown as they would be after the apply."""
 

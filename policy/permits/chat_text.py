@@ -4,20 +4,20 @@ The text of users is escaped and shortened, but a chat client may still link a b
 """
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 from itertools import accumulate
 
+from apis.values import value_class
 from policy.permits.summary import shorten
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Bold:
     """Copyhold's own text, with emphasis."""
 
     text: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Quote:
     """Text that a user can influence. The limits in bytes keep the largest message within the size that each service accepts."""
 
@@ -29,7 +29,7 @@ class Quote:
         return shorten(self.text.strip() or '""', self.limit, lambda char: escapes.get(char, char))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Link:
     """A link with Copyhold's own text. The URL has no character that is markup, and is never shortened."""
 

@@ -1,10 +1,11 @@
 """The rules for delivering notifications: what a response means, how long to wait, and what a full outbox drops."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from datetime import UTC, datetime
 from email.utils import parsedate_to_datetime
 from enum import StrEnum
+
+from apis.values import value_class
 
 MAX_MESSAGES = 2000
 MAX_BYTES = 32 << 20
@@ -29,7 +30,7 @@ class DeliveryResult(StrEnum):
     UNVERIFIED = "unverified"  # the permit failed verification
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Entry:
     """A message in an outbox, without its payload.
 

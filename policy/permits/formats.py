@@ -3,10 +3,10 @@
 import json
 import re
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
 from enum import StrEnum
 
 from apis.meta import Manifest
+from apis.values import value_class
 from policy.permits.chat import calls_group, calls_requester, chat_lines, chat_link
 from policy.permits.chat_text import Line, Link
 from policy.permits.google_chat import google_chat_message
@@ -29,7 +29,7 @@ class Format(StrEnum):
     TEAMS = "teams"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Chat:
     """A chat service. `mention` is the regular expression of one mention, and `examples` explains it."""
 

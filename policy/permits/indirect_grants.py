@@ -7,10 +7,10 @@ These targets grant the permissions of a ServiceAccount: a Pod or a workload tha
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
 from typing import Any, Final
 
 from apis.meta import GROUP, RBAC, Manifest, Ref
+from apis.values import value_class
 from policy.kube.jobs import JOB
 from policy.permits.grants import ANYBODY, unresolved
 from policy.permits.roles import BINDINGS, ROLES, account
@@ -57,7 +57,7 @@ _ROLE: Final = re.compile(r"Role(?![a-z])")
 """Matches the word Role in a kind, as in RoleBinding or GlobalRole, but not in a longer word such as Roleplay."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class IndirectGrant:
     """The permissions of a ServiceAccount, granted through the object that `via` names."""
 

@@ -1,9 +1,10 @@
 """A notification about a permit, before it has the format of a receiver."""
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from enum import StrEnum
 
 from apis.meta import Manifest
+from apis.values import value_class
 from policy.permits.reasons import TransitionReason
 
 
@@ -28,7 +29,7 @@ REMINDERS = frozenset({Event.REMINDER, Event.EXPIRING, Event.BLOCKED})
 """The types that no transition causes (`policy.permits.reminders`)."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Notification:
     """A notification, whose `id` is the same in every attempt.
 

@@ -8,12 +8,12 @@
 """
 
 from collections.abc import Iterable
-from dataclasses import dataclass
 from datetime import datetime
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.kube.conditions import ready_of
 from policy.kube.timestamps import LATEST, format_time, later, parse_time
 from policy.permits.extension import ended_early
@@ -27,7 +27,7 @@ BLOCKED_AFTER = 60.0
 """Seconds before a blocked permit is reported. The cause is often brief, as when a template is applied with its permit."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Reminder:
     """A receiver gets each event once for each `anchor`, which is the transition that began the wait."""
 

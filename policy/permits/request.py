@@ -1,15 +1,15 @@
 """A user's request for a phase transition, and the errors for a transition that is not allowed."""
 
-from dataclasses import dataclass
 from datetime import datetime
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
+from apis.values import value_class
 from policy.permits.errors import Refused
 from policy.permits.status_patch import StatusPatch
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class UserRequest:
     """A user's request for a transition. `permit` and `status` are the stored versions.
 

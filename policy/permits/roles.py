@@ -1,12 +1,12 @@
 """Evaluates roles, bindings and ClusterRole aggregation (https://kubernetes.io/docs/reference/access-authn-authz/rbac/)."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass
 from hashlib import sha256
 from typing import Any, Final, NamedTuple
 
 from apis.meta import Manifest, Ref
 from apis.selector import Requirement, Selector
+from apis.values import value_class
 from policy.kube.canonical import canonical
 from policy.permits.grants import words
 
@@ -27,7 +27,7 @@ class RoleKey(NamedTuple):
         return f"{self.kind} {self.namespace}/{self.name}" if self.namespace else f"{self.kind} {self.name}"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Role:
     """A Role or ClusterRole. `selectors` come from its `aggregationRule`. `uid` is empty for a role of the snapshot."""
 
@@ -59,7 +59,7 @@ class Role:
         )
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Binding:
     """A RoleBinding (with a namespace) or ClusterRoleBinding. `subjects` are written as in grants: `User/alice`."""
 

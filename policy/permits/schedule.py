@@ -16,7 +16,6 @@ causes an EXPIRE (Withdrawn or Deleted), so that the audit trail shows it. Deadl
 """
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
 from typing import Any
@@ -25,6 +24,7 @@ from apis.copyhold.duration import extended_seconds
 from apis.copyhold.permitstatus import Phase
 from apis.copyhold.permittemplate import Approvals
 from apis.meta import Manifest
+from apis.values import value_class
 from policy.kube.conditions import ready_of
 from policy.kube.timestamps import EARLIEST, later, parse_time
 from policy.permits.extension import OVERLAP
@@ -61,7 +61,7 @@ class Action(StrEnum):
     DELETE = "Delete"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Due:
     """The action that is due. `at` is when the next one is due, or None. `reason` is why the permit expires."""
 

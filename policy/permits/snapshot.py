@@ -1,13 +1,13 @@
 """The snapshot of a permit together with its preview, grants and roles, before they are written to the status."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 
 from apis.meta import Manifest
+from apis.values import value_class
 from policy.permits.digest import digest
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Snapshot:
     """The subject of a review: the rendered request, its preview, the permissions that it grants, and their roles."""
 

@@ -1,13 +1,13 @@
 """Extracts the few status fields that a client may set on a permit. All other fields that it sends are ignored."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
 from apis.copyhold.duration import extended_seconds
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
+from apis.values import value_class
 from policy.kube.timestamps import format_time, parse_time
 from policy.permits.errors import Refused
 
@@ -18,7 +18,7 @@ ADJUSTABLE = ("duration", "keepFor", "startTime")
 """The fields of the snapshot that an approver may change."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class StatusPatch:
     """The requested phase, the reviewer's message, the reviewed digest, and the reviewer's changes to the snapshot."""
 

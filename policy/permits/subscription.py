@@ -5,12 +5,12 @@ The selection uses only names that a namespace's administrator cannot change: no
 
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
 from apis.copyhold.duration import extended_seconds
 from apis.copyhold.resourcepermit import TemplateKind
 from apis.meta import Manifest
+from apis.values import value_class
 from policy.permits.chat import CHAT_EVENTS, is_news
 from policy.permits.formats import CHATS, TYPE_PREFIX, Format
 from policy.permits.notification import REMINDERS, Event, Notification
@@ -33,7 +33,7 @@ class InvalidKey(ValueError):
         self.remedy = remedy
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Subscription:
     """A receiver's selection. `namespaces` and `templates` are patterns, and select all if empty. `delays` are in seconds."""
 

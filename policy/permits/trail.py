@@ -11,7 +11,6 @@ hash that was recorded elsewhere, such as in Events or logs.
 """
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
 from hashlib import sha256
@@ -19,6 +18,7 @@ from typing import Any
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
+from apis.values import value_class
 from policy.kube.canonical import canonical
 from policy.kube.timestamps import format_time
 from policy.permits.transition import Transition
@@ -58,7 +58,7 @@ _MESSAGES = {
 }
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Broken:
     """The index and the flaw of the first entry that fails verification."""
 

@@ -1,12 +1,11 @@
 """A transition of a permit, before it is appended to the audit trail."""
 
-from dataclasses import dataclass
-
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
+from apis.values import value_class
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Transition:
     """The new phase, the actor and the reason of a transition. `until` is the end of the access that it grants."""
 
@@ -17,7 +16,7 @@ class Transition:
     until: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Change:
     """The result of a user's request or of a check: the new status, and the transition that is not yet appended to it.
 

@@ -1,6 +1,6 @@
 """The inputs and the result of the decision about one target. `decide.py` has the rules."""
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import StrEnum
 
 from apis.meta import Key
@@ -33,7 +33,7 @@ WRITES = frozenset({Verb.CREATE, Verb.ADOPT, Verb.APPLY, Verb.REMOVE, Verb.RELEA
 PRUNES = frozenset({Verb.REMOVE, Verb.RELEASE, Verb.ORPHAN})
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Owner:
     """The parent that a decision is made for: its field manager, its UID and its ServiceAccount ("namespace/name")."""
 
@@ -73,7 +73,7 @@ class Owner:
         return self.restores or not self.traits.in_controller
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Override:
     """A permit of a global template in an object of a GlobalTenantResource (`exceptions.py`)."""
 

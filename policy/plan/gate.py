@@ -1,35 +1,35 @@
 """Decides whether a permit may have targets now. Unless its gate is open, no targets are desired."""
 
-from dataclasses import dataclass
 from datetime import datetime
 
 from apis.intent import Gate
+from apis.values import value_class
 from policy.kube.timestamps import parse_time
 
 WAITING = frozenset({"", "Created", "Requested", "Pending", "Approved", "Failed", "Retrying"})
 """Phases in which access is not granted now but may be later."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Open:
     """Targets are allowed until `until`. None means until a user ends the permit."""
 
     until: datetime | None = None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Waiting:
     """Targets are not allowed yet. The phase shows what the permit is waiting for."""
 
     phase: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Denied:
     """The permit was denied and will never have targets."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Closed:
     """The permit has ended."""
 

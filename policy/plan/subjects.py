@@ -1,13 +1,13 @@
 """Reads the people in a binding, finds its replacement, and builds the write that removes some of them."""
 
 from collections.abc import Iterable, Mapping, Set
-from dataclasses import dataclass
 from math import inf
 from sys import intern
 from typing import NamedTuple
 
 from apis.meta import Key, Manifest, text_at
 from apis.record import Record
+from apis.values import value_class
 from policy.kube.contents import is_binding
 from policy.plan.decision import Decision, Owner
 from policy.plan.for_each.items import may_replace
@@ -44,7 +44,7 @@ class Person(NamedTuple):
         return digest_of(str(self))[:8]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Subjects:
     """The subjects to which a parent grants access through one live binding."""
 

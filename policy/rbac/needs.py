@@ -14,6 +14,7 @@ from apis.intent import Creation, Deletion, Family, Group, Policy, Query
 from apis.kind import find
 from apis.meta import GROUP, RBAC, TENANT_LABEL, Manifest, split_api_version, text_at
 from apis.record import Record
+from apis.values import value_class
 from policy.kube.jobs import JOB
 from policy.kube.lists import is_list
 from policy.plan.bind_roles import BIND_ROLES
@@ -48,7 +49,7 @@ class ResourceName(NamedTuple):
     namespaced: bool
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Outline:
     """The parts of a parent or a permit template on which its permissions depend.
 

@@ -9,6 +9,7 @@ from apis.intent import Deletion
 from apis.meta import Key, text_at
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from policy.kube.timestamps import parse_time
 from policy.plan.changes import withdrawal
 from policy.plan.decision import Decision
@@ -46,7 +47,7 @@ class Unfinished(NamedTuple):
     cause: Reason
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Revocation:
     """The people who keep withdrawn access through one binding, and why."""
 

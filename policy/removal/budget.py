@@ -1,7 +1,7 @@
 """The delete budget: how many of a parent's targets may be pruned within an hour without a user's confirmation."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from datetime import datetime
 from functools import partial
 
@@ -10,6 +10,7 @@ from apis.meta import CONFIRM_PRUNE, Key
 from apis.reasons import Reason
 from apis.record import Record
 from apis.seen import RemovalDigest
+from apis.values import value_class
 from policy.kube.contents import has_data, is_stateless
 from policy.plan.changes import is_harmless, is_withdrawn_by_team, with_record
 from policy.plan.decide import Decision, Verb
@@ -25,7 +26,7 @@ SHARE = 0.5
 FLOOR = 10
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Pruned:
     """How many targets were pruned, and when (seconds since the epoch)."""
 
@@ -34,7 +35,7 @@ class Pruned:
     data: int = 0  # all deletions of data
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class BudgetVerdict:
     """Whether the removals are allowed, and the digest that confirms them."""
 
@@ -43,7 +44,7 @@ class BudgetVerdict:
     message: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class LimitedPlan:
     """A plan within the budget. `records` are those of its blocked and confirmed removals, to store before any write."""
 

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from apis.kind import Parent
 from apis.meta import Key
 from apis.record import Change, Record
+from apis.values import value_class
 from policy.plan.decision import Decision, Owner
 from policy.plan.subjects import Person, Replacements
 from policy.record_index import RecordIndex
@@ -17,7 +18,7 @@ from policy.removal.containers import Content
 from policy.tenancy import Tenancy
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Claim:
     """Another parent renders a target, may render it, or shares it."""
 

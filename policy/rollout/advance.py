@@ -5,12 +5,13 @@ it writes to a unit that has left `pending`.
 """
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from datetime import datetime, timedelta
 from enum import IntEnum
 
 from apis.intent import Rollout
 from apis.record import SHARED
+from apis.values import value_class
 from policy.rollout.parts import Backlog, Position, Summary, UnitHealth
 from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
 from policy.rollout.waves import Fleet, Units
@@ -27,7 +28,7 @@ class Unready(IntEnum):
     FAILED = 3
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Evidence:
     """The state of the units, from the records and the health checks."""
 

@@ -1,9 +1,10 @@
 """Paces the end of withdrawn access while a dependency blocks a rollout. Nothing is applied, so no wave waits for health."""
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime, timedelta
 
 from apis.record import SHARED
+from apis.values import value_class
 from policy.rollout.progress import Phase, Progress, Requests
 from policy.rollout.waves import Fleet, Units
 
@@ -11,7 +12,7 @@ MIN_INTERVAL = 30.0
 """Seconds between two waves. A dependency that is unready for a moment must not hurry a change past the health checks."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class AccessWaves:
     """The units whose access no longer waits. They are not stored, because the remaining bindings show the next wave."""
 

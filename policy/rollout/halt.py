@@ -5,10 +5,11 @@ failed units is not a fix, because the waiting units would still receive the fai
 """
 
 from collections.abc import Container, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import NamedTuple
 
 from apis.meta import Manifest
+from apis.values import value_class
 
 SAMPLE = 20
 """The maximum number of digests or names in each list of a halt."""
@@ -33,7 +34,7 @@ class Failure(NamedTuple):
     refused: bool = False  # the target could not be applied
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Rendered:
     """Contains the digests of the groups and the targets that a revision renders, or may render."""
 
@@ -52,7 +53,7 @@ class Rendered:
         return _unit_of(digest) in self.targets or "/" not in digest
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Halt:
     """`status.rollout.halt`. `apis.copyhold.rollout.HaltStatus` describes the fields."""
 
@@ -117,7 +118,7 @@ class Halt:
 _LISTS = ("targets", "others", "failed", "related", "groups")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Culprits:
     """The targets that have halted a rollout, in a form that also matches those of a new unit."""
 

@@ -1,18 +1,19 @@
 """The parts of a rollout's `Progress`. `apis.copyhold.rollout.RolloutStatus` describes each field under the same name."""
 
 from collections.abc import Container, Mapping
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import field, fields, replace
 from datetime import datetime
 from typing import Any, TypeVar
 
 from pydantic.alias_generators import to_camel
 
 from apis.meta import Manifest
+from apis.values import value_class
 from policy.kube.timestamps import parse_time
 from policy.rollout.waves import Units
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Position:
     """The current wave, and the units of the earlier waves."""
 
@@ -24,7 +25,7 @@ class Position:
     healthy_since: datetime | None = None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Backlog:
     """The units that wait for a wave, and the facts that determine their order."""
 
@@ -44,7 +45,7 @@ class Backlog:
         )
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class UnitHealth:
     """The units that have failed, or are not healthy yet."""
 
@@ -68,7 +69,7 @@ class UnitHealth:
         return self.failures - self.accepted
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Digests:
     """Identifies the change that is rolled out."""
 
@@ -86,7 +87,7 @@ class Digests:
         return self.changing | self.settled
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Items:
     """Keeps the items of `forEach` from starting or halting a rollout (see `item_sources.py` and `items.py`)."""
 
@@ -95,7 +96,7 @@ class Items:
     item_revisions: frozenset[str] = frozenset()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class HandledRequests:
     """The annotations that the controller has handled, and the stages that they have promoted."""
 
@@ -104,7 +105,7 @@ class HandledRequests:
     promoted_stages: frozenset[str] = frozenset()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Summary:
     """The counts and the next stage, which are derived from the other parts."""
 
@@ -114,7 +115,7 @@ class Summary:
     next_stage: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class HistoryEntry:
     """An item of `status.rollout.history`."""
 

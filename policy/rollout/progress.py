@@ -1,10 +1,11 @@
 """`status.rollout`, and the annotations with which users steer a rollout."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from enum import StrEnum
 
 from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT, Manifest
+from apis.values import value_class
 from policy.rollout.halt import Halt
 from policy.rollout.parts import (
     Backlog,
@@ -49,7 +50,7 @@ class WaitingFor(StrEnum):
     RESUME = "Resume"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Requests:
     """The annotations of a parent, as the status stores them."""
 
@@ -65,7 +66,7 @@ class Requests:
         return cls(resume, promote, annotations.get(PAUSE_ROLLOUT, "").lower() not in ("", "false"))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Progress:
     """`status.rollout`, which stores the fields of all parts side by side.
 

@@ -1,7 +1,8 @@
 """Decides what a new revision means for a rollout: it continues, starts again with the canaries, or stays halted."""
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
+from apis.values import value_class
 from policy.rollout.advance import counted, may_start, next_wave, within
 from policy.rollout.halt import Rendered
 from policy.rollout.parts import Position
@@ -12,7 +13,7 @@ MAX_RESTARTS = 2
 """The number of consecutive restarts that sources may cause. A later version then waits until an overdue wave is applied."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Revision:
     """The result of planning all units. Each group is represented by a digest of its spec and its shared sources."""
 

@@ -1,13 +1,14 @@
 """Decides what `copyhold rollout promote`, `pause` and `resume` do with a parent. Each raises Blocked if it cannot act."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from apis.intent import ScopeKind
 from apis.kind import Parent
 from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT
 from apis.problems import Blocked
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.kube.conditions import ready_of
 from policy.plan.messages.failures import counted, some
 from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
@@ -17,7 +18,7 @@ _UNOBSERVED = "the controller has not observed the latest change: check that it 
 _AFTER_AN_EDIT = "if you have just edited a source, run this command again"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Action:
     """The message for the user, and the annotations to patch. None removes an annotation."""
 

@@ -1,7 +1,7 @@
 """Applies a rollout to single targets: which decisions wait for a wave, and which records make a unit fail."""
 
 from collections.abc import Callable, Container, Iterable, Set
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import NamedTuple
 
 from apis.intent import Deletion, Pace
@@ -9,6 +9,7 @@ from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import SHARED, Change, Record
 from apis.seen import MISSING_TARGET
+from apis.values import value_class
 from policy.kube.contents import grants_access
 from policy.plan.changes import is_replaced, withdrawal
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
@@ -100,7 +101,7 @@ class Slot(NamedTuple):
         return cls(target.unit, target.item, key.group, key.kind, key.namespace if target.item else "")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Waiting:
     """Decides whether a decision waits for a later wave. A shared target changes with the first wave, and is pruned last."""
 

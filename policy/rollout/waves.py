@@ -1,10 +1,10 @@
 """Divides the units of a parent into stages, and the waiting units of each stage into waves."""
 
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass
 from math import ceil
 
 from apis.intent import Rollout, Stage
+from apis.values import value_class
 
 Units = frozenset[str]
 
@@ -17,7 +17,7 @@ def _stages(spec: Rollout) -> tuple[Stage, ...]:
     return (*canary, *spec.stages, Stage("", None))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Fleet:
     """The units that a group is rendered for. Each is a member of the first stage that selects it."""
 

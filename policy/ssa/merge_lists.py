@@ -10,12 +10,12 @@ of them removes it.
 """
 
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
 from typing import Any
 
 import orjson
 
 from apis.meta import LISTS_PREFIX, Manifest
+from apis.values import value_class
 from policy.ssa.entries import below, entries_of, field_set, granted, is_own, replacing, sheltered
 from policy.ssa.fields import at
 from policy.ssa.ownership import MANAGER_PREFIX, pointer
@@ -31,7 +31,7 @@ Its fields always conflict, unlike the fields of `UNKNOWN`.
 """
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Member:
     """The parent that merges: its field manager, and the UID under which the object records its entries."""
 

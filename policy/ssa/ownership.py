@@ -5,7 +5,7 @@ A parent manages an object if its field manager's Apply entry owns the parent la
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from functools import cache
 from typing import Any
 
@@ -450,7 +450,7 @@ def without_finalizer(manifest: Manifest, finalizer: str) -> list[Manifest]:
     return [{"op": "test", "path": path, "value": finalizer}, {"op": "remove", "path": path}]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _RemainingParents:
     """The other existing parents of an object, and its annotations, which show whether they protect it."""
 

@@ -6,15 +6,15 @@
 
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
 
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 
 _STEP = re.compile(r"""\.?(?P<name>[^.\[\]"'\s]+)|\[(?P<index>\*|\d+)\]|\[(?P<quote>["'])(?P<key>.+?)(?P=quote)\]""")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class FieldPath:
     """The steps to a field: a key of a map, the index of an element, or None for every element."""
 

@@ -6,7 +6,7 @@ This relies on the API server behaviour described in docs/architecture.md, "Owne
 import base64
 import hashlib
 from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 import orjson
@@ -81,7 +81,7 @@ PLAIN = WriteOptions()
 """Plain server-side apply."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class SourceUse:
     """The field path in the spec that reads an object. It is `shared` if the parent's other namespaces are rendered from it."""
 

@@ -5,15 +5,15 @@ Admission lets only the controller and an administrator write metadata for which
 """
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 
 from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, ADDED_PREFIX, MANAGED, PARENT_PREFIX, Key, Manifest
+from apis.values import value_class
 from policy.kube.velero import is_restored_by_velero
 from policy.ssa.entries import predates_object
 from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, earlier_permits, origins
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PermitMarks:
     """One permit of a target. Earlier releases wrote no origin: then `title` is empty, and `policy.deletion` is unknown."""
 

@@ -5,10 +5,10 @@ has a meaning, such as `ingress: []` in a NetworkPolicy, and a change of it is d
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any
 
 from apis.meta import Manifest, Ref, text_at
+from apis.values import value_class
 
 EVERY = "*"
 """In a path: each entry of a list."""
@@ -26,7 +26,7 @@ _EMPTY: tuple[Any, ...] = ("", [], 0)
 _NO_CERTIFICATE = ("", "Cg==")  # the base64 of a line break, which older scaffolding tools write
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Placeholder:
     path: str
     values: tuple[Any, ...] = _EMPTY

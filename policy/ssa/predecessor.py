@@ -5,12 +5,12 @@ belongs to a replication. Its labels could have been copied.
 """
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from functools import reduce
 from string import ascii_lowercase, digits
 
 from apis import capsule
 from apis.meta import Key, Manifest
+from apis.values import value_class
 from policy.ssa.entries import Entries, entries_of, union
 from policy.ssa.field_sets import LABELS, Fields, fields_of
 from policy.ssa.ownership import Live, reference_path, replication_of
@@ -21,7 +21,7 @@ from policy.ssa.writers import without_marks
 _LABEL_VALUES = ("replications", "resources", "true")  # other controllers of Capsule use the same keys
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Predecessor:
     """The Capsule replication that a parent succeeds."""
 

@@ -4,13 +4,13 @@ The tool sets the fields of the manifest, and removes those that it set before a
 """
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 from functools import reduce
 from typing import Any
 
 import orjson
 
 from apis.meta import Manifest, text_at
+from apis.values import value_class
 from policy.ssa.entries import Entries, entries_of, granted, part_of, union
 from policy.ssa.field_sets import ANNOTATIONS, LABELS, Field, Fields, as_tree, fields_of, has_key, key_of, with_ancestors
 from policy.ssa.payload import LAST_APPLIED, SERVER_SET, is_mark
@@ -32,7 +32,7 @@ _ADDED_KEYS: dict[str, tuple[str, ...]] = {
 _NO_TOOL = {"manager": _CLIENT_SIDE, "operation": "Update"}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _FieldSets:
     """The `fieldsV1` below one value."""
 

@@ -1,10 +1,11 @@
 """Chooses what a parent inherits from another tool, or a library's owner from its operator's earlier code."""
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from apis.intent import Creation
 from apis.meta import TAKEN_FROM, Manifest, text_at
+from apis.values import value_class
 from policy.ssa.dropped import data_fields
 from policy.ssa.entries import Entries, entries_of, is_own, keeper
 from policy.ssa.field_sets import (
@@ -44,7 +45,7 @@ HELM_RELEASE = re.compile(r"Helm release (?P<namespace>[a-z0-9-]{1,63})/(?P<name
 """The value of the annotation TAKEN_FROM for an object of Helm. Otherwise it has the names of field managers."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class TakeOver:
     """One version of an object, and the parent that takes it over."""
 

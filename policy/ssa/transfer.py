@@ -4,16 +4,16 @@ Inheriting changes no value. The apply then removes each inherited field that th
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from functools import reduce
 
 from apis.meta import TAKEN_FROM, Manifest, text_at
+from apis.values import value_class
 from policy.ssa.entries import entries_of, part_of, pinned, replacing
 from policy.ssa.field_sets import Field, Fields, as_tree, fields_of
 from policy.ssa.ownership import pointer
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Transfer:
     """The fields that pass to the new owner of one version of an object."""
 

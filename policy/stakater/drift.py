@@ -18,7 +18,6 @@ System components, the controller and an administrator's restore are exempted be
 """
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from itertools import zip_longest
 from typing import Any, NamedTuple
 
@@ -26,6 +25,7 @@ from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.stakater.v2templateinstance import KIND
+from apis.values import value_class
 from policy.ssa.ownership import observe
 from policy.ssa.paths import FieldPath, parse
 from policy.stakater.frozen import mode
@@ -50,7 +50,7 @@ class OwningInstance(NamedTuple):
     uid: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RequestedChange:
     """A client's request. `new` is None for a deletion. `ending` is true if the namespace is terminating."""
 

@@ -6,7 +6,7 @@ The default key of a result is the object's name with `from`, `<namespace>/<name
 
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 import orjson
@@ -14,6 +14,7 @@ import orjson
 from apis.meta import Manifest, Ref, split_api_version
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.kube.jsonpath import BadPath, TooMuch, VisitBudget, parse
 from policy.ssa.payload import LAST_APPLIED
 
@@ -29,7 +30,7 @@ INDEX = "__index"
 _PARAMETER = re.compile(r"\.parameters(?:\.([A-Za-z0-9_-]+)|\[['\"]([^'\"]+)['\"]\])")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Extracted:
     """The values by field and key, and a message for each output or field that could not be extracted."""
 

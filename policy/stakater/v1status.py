@@ -5,12 +5,13 @@ Manifests are shown as JSON documents separated by `---`, so that `kubectl apply
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from enum import StrEnum
 
 import orjson
 
 from apis.meta import Manifest, Ref
+from apis.values import value_class
 from policy.ssa.masking import mask_targets
 from policy.stakater.frozen import DEPLOYED
 
@@ -40,7 +41,7 @@ class V1State(StrEnum):
     FAILED = "Failed"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class UnitStatus:
     """The status of one namespace or one mapped object."""
 

@@ -8,7 +8,7 @@ A frozen instance reports that it is frozen, and stays Ready whatever happens to
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import StrEnum
 from typing import Any
 
@@ -16,6 +16,7 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from policy.kube.conditions import condition
 
 RENDERED_LIMIT = 500
@@ -81,7 +82,7 @@ STAGE_OF: Mapping[Reason, Stage] = {
 """The stage for each reason of a problem that occurs during rendering."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class StageFailure:
     """The first stage that failed, and why. `stage` is None if the instance was blocked before the first stage."""
 
@@ -90,7 +91,7 @@ class StageFailure:
     message: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Summary:
     """The result of one reconcile of an instance.
 

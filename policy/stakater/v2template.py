@@ -1,12 +1,12 @@
 """Builds the status of a v2 Template: whether it can be rendered, and which instances block its deletion."""
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any
 
 from apis.meta import Manifest
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.kube.conditions import condition
 from policy.stakater.frozen import mode
 from policy.stakater.upgrade import has_empty_explicit, stays_closed
@@ -21,7 +21,7 @@ class TemplatePhase(StrEnum):
     ERROR = "Error"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class TemplateVerdict:
     """The result of validating a Template. Each message is empty if its check passed, and None if the check did not run."""
 

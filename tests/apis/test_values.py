@@ -1,9 +1,14 @@
 """A value class can be used like the frozen dataclass that earlier releases had in its place."""
 
-from dataclasses import asdict, dataclass, replace
+from copy import deepcopy
+from dataclasses import asdict, dataclass, field, replace
+
+import pytest
 
 from apis.meta import Ref
+from apis.values import value_class
 
+BOTH = pytest.mark.parametrize("declare", [value_class, dataclass(frozen=True, slots=True)], ids=["value", "frozen"])
 REF = Ref("apps", "v1", "Deployment", "shop", "web")
 
 
@@ -19,3 +24,43 @@ def test_a_subclass_may_be_a_frozen_dataclass():
         title: str
 
     assert Named(**asdict(REF), title="Web").key == REF.key
+
+
+@pytest.mark.parametrize("names", ["", "a", "ab"])
+@BOTH
+def test_values_are_compared_and_hashed_by_their_class_and_fields(declare, names):
+    one, other = (declare(type(name, (), {"__annotations__": dict.fromkeys(names, str)})) for name in ("One", "Other"))
+    assert one(*names) == deepcopy(one(*names)) != other(*names)
+    assert hash(one(*names)) == hash(tuple(names))
+    for name in names:
+        assert replace(one(*names), **{name: "changed"}) != one(*names)
+
+
+@BOTH
+def test_a_subclass_keeps_the_options_of_the_fields(declare):
+    @value_class
+    class Login:
+        password: str = field(repr=False)
+        attempts: int = field(compare=False)
+
+    @declare
+    class UserLogin(Login):
+        user: str
+
+    assert repr(UserLogin("secret", 1, "alice")).endswith(".UserLogin(attempts=1, user='alice')")
+    assert UserLogin("secret", 1, "alice") == UserLogin("secret", 2, "alice") != UserLogin("secret", 1, "bob")
+
+
+@BOTH
+def test_the_methods_of_the_class_stay(declare):
+    @declare
+    class Token:
+        text: str
+
+        def __repr__(self):
+            return "hidden"
+
+        def __hash__(self):
+            return 7
+
+    assert (repr(Token("secret")), hash(Token("secret"))) == ("hidden", 7)

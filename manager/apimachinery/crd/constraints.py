@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeAlias
 
+from apis.values import value_class
 from manager.apimachinery.crd import formats
 from manager.apimachinery.crd.correlation import Correlation, same
 from manager.apimachinery.crd.quick import fits
@@ -51,7 +52,7 @@ class _Result:
         self.passed += other.passed
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Place:
     """The position of a value: its name as kube-openapi builds it, the base path, and its old value if there is one.
 

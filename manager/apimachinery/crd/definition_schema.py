@@ -1,9 +1,10 @@
 """Validates the schema of a CRD: unsupported keywords, types, list types, defaults and validation rules."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
+from apis.values import value_class
 from manager.apimachinery.crd import constraints, rules
 from manager.apimachinery.crd.fieldpath import WrongPath, field_path
 from manager.apimachinery.crd.structural import prune, read
@@ -32,7 +33,7 @@ _AT_ROOT = (
 _ROOT_KEYWORDS = {word[:1].lower() + word[1:] for word in _AT_ROOT.split()} | {PRESERVE, RULES}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Context:
     """The context of a schema node."""
 

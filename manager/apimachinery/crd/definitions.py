@@ -1,10 +1,10 @@
 """Sets the defaults of a CRD, detects name conflicts, and derives the resources that are served for it."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
 from typing import Any
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.crd.definition_checks import stored_versions, validate_crd
 from manager.apimachinery.crd.structural import from_crd_version
 from manager.apimachinery.meta.causes import quote
@@ -80,7 +80,7 @@ def columns_of(version: Manifest) -> tuple[TableColumn, ...]:
     return (NAME_COLUMN, *(own or (AGE_COLUMN,)))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Naming:
     """The accepted names of a CRD, and the reason and message of its NamesAccepted condition."""
 

@@ -1,11 +1,12 @@
 """Evaluates the validation rules of a CRD (`x-kubernetes-validations`), including transition rules that use old values."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import lru_cache
 from typing import Any
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.crd.correlation import Correlation, by_key, key_of
 from manager.apimachinery.crd.declared import declared
 from manager.apimachinery.crd.fieldpath import field_path
@@ -26,7 +27,7 @@ SPENT = "validation failed due to running out of cost budget, no further validat
 CANCELLED = "operation cancelled: actual cost limit exceeded"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Rule:
     """A compiled rule, or its compile error."""
 
@@ -45,7 +46,7 @@ class _Rule:
         return str(self.raw.get("message") or self.raw["rule"]).strip()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Node:
     """The rules of one schema node, and its children that have rules."""
 
@@ -58,7 +59,7 @@ class _Node:
     items: "_Node | None"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _OldValue:
     """The correlation with the old value: the node's own, or else that of the nearest ancestor that has one."""
 
@@ -111,7 +112,7 @@ class _ObjectBudget:
         )
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Site:
     """A value with its rules, path, old value and remaining budget."""
 

@@ -1,14 +1,16 @@
 """Validates the five-field schedule of a CronJob, with the messages of the real server's cron parser."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
+
+from apis.values import value_class
 
 _MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 _DAYS = ("sun", "mon", "tue", "wed", "thu", "fri", "sat")
 _DESCRIPTORS = frozenset(("@yearly", "@annually", "@monthly", "@weekly", "@daily", "@midnight", "@hourly"))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Bounds:
     least: int
     most: int

@@ -1,11 +1,12 @@
 """`BuiltinKind`: the settings and functions that make up the strategy of one built-in kind."""
 
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import datetime
 from typing import Any, TypeAlias
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.kinds import names
 from manager.apimachinery.meta.status import Cause
 
@@ -42,7 +43,7 @@ def unchecked(new: Manifest, old: Manifest) -> Iterable[Cause]:
     return ()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class BuiltinKind:
     """The behaviour of one kind. A change at one of the `counted` paths increments `metadata.generation`."""
 

@@ -7,12 +7,13 @@
 import json
 import zlib
 from collections.abc import Mapping
-from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 from typing import Any
 
 import orjson
+
+from apis.values import value_class
 
 FILE = Path(__file__).parent.with_name("data") / "gotypes.z"
 
@@ -20,7 +21,7 @@ CUSTOM = "custom"
 """The value in `Facts.named` for a type with its own UnmarshalJSON."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Field:
     """A field of a struct. `embedded` names the embedded structs that contain it, outermost first."""
 
@@ -30,7 +31,7 @@ class Field:
     omitzero: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Facts:
     """The recorded types. `kinds` maps "group/version/kind" to a struct. `named` maps other types to their base or `CUSTOM`."""
 

@@ -1,16 +1,17 @@
 """The user and the request attributes that authorization and admission evaluate."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from apis.meta import Manifest
+from apis.values import value_class
 
 ACCOUNT_PREFIX = "system:serviceaccount:"
 AUTHENTICATED = "system:authenticated"
 MASTERS = "system:masters"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class User:
     """An authenticated user, or the impersonated user."""
 
@@ -27,7 +28,7 @@ def user_info(user: User) -> Manifest:
     return {key: value for key, value in shown.items() if value}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RequestAttributes:
     """The attributes of a request for RBAC. A non-resource request (`/healthz`, `/apis`) has a `path` and no resource."""
 
@@ -42,7 +43,7 @@ class RequestAttributes:
     path: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class AuthDecision:
     """The answer of an authorizer; `reason` names the binding that allowed it."""
 

@@ -6,8 +6,8 @@ that case only the beginning is the same.
 
 import re
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 
+from apis.values import value_class
 from policy.cel.error import CelError
 
 _TO = "type conversion error from 'string' to '{}'"
@@ -54,7 +54,7 @@ def _issue(error: CelError, text: str) -> str:
     return f"ERROR: <input>:{max(1, error.line)}:{column}: {said.message}\n | {line}\n | {'.' * (column - 1)}^"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Translation:
     """A cel-go message, and the number of characters by which its position follows that of `policy.cel`."""
 
@@ -62,7 +62,7 @@ class _Translation:
     later: int = 0
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Place:
     """The context of an error. `member` is set after a dot, and `later` is the distance to the parenthesis of a call."""
 

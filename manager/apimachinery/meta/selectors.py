@@ -5,12 +5,12 @@ Grammar: https://kubernetes.io/docs/concepts/overview/working-with-objects/label
 
 import re
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any
 
 from apis.meta import Manifest
 from apis.selector import Requirement, Selector
+from apis.values import value_class
 from manager.apimachinery.meta.status import StatusError, bad_request
 
 Test = Callable[[Mapping[str, str]], bool]
@@ -58,7 +58,7 @@ def of_object(item: Manifest, test: Test) -> bool:
     return test is everything or test(item["metadata"].get("labels") or {})
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Comparison(Requirement):
     """`key>1` or `key<1`. Only the text form of a selector has these operators."""
 
@@ -179,7 +179,7 @@ def _tokens(text: str, strict: bool) -> list[str]:
     return found
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class FieldTerm:
     """`metadata.name=x` or `status.phase!=y`."""
 

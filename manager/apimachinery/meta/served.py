@@ -1,12 +1,13 @@
 """Describes one version of a resource that the server serves."""
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
+from apis.values import value_class
 from manager.apimachinery.meta.schema import ANYTHING, Schema
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class TableColumn:
     """A column of `kubectl get` (additionalPrinterColumns, or that of a built-in kind). `priority` > 0 is shown with -o wide."""
 
@@ -18,7 +19,7 @@ class TableColumn:
     description: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Served:
     """One served version of a kind. `storage` is the storage version, which is the same for all versions of the resource."""
 

@@ -1,15 +1,15 @@
 """API errors: a `Status` with the code, reason, causes and message that Kubernetes clients expect."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 from typing import Any
 
 from apis.meta import Manifest
+from apis.values import value_class
 
 UNPROCESSABLE = 422
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Cause:
     """One of `details.causes`: `reason` is a word such as FieldValueInvalid, `field` a path such as `spec.replicas`."""
 
@@ -22,7 +22,7 @@ class Cause:
         return {"reason": self.reason, "message": self.message} | ({"field": self.field} if self.field else {})
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ObjectName:
     """The object that a Status refers to. `resource` is the plural, or the kind in validation errors."""
 

@@ -1,10 +1,10 @@
 """Compiles one CEL expression of a policy or keeps its compile error, and evaluates it within a cost budget."""
 
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any
 
+from apis.values import value_class
 from manager.apimachinery.meta import gocel
 from manager.apimachinery.policies.scope import OutOfBudget, VariableScope
 from policy.cel.budget import LIMIT, Budget
@@ -20,7 +20,7 @@ class NoResult(Exception):
     """An expression failed. The message is shown to the user."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CelExpression:
     """An expression and its program. If it does not compile, `program` is None and `problem` is the error."""
 

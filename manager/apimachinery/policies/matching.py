@@ -1,10 +1,10 @@
 """Matches a request against the rules, names and selectors of a policy or binding, before any CEL is evaluated."""
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 
 from apis.meta import Manifest
 from apis.selector import Selector
+from apis.values import value_class
 from manager.apimachinery.meta.label_selector import from_manifest
 from manager.apimachinery.policies.request import AdmissionRequest, Operation, VersionedKind, VersionedResource
 
@@ -14,7 +14,7 @@ NamespaceLabels = Callable[[str], Labels]
 """The labels of a stored namespace. Raises StatusError 404."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Matched:
     """The resource and kind, in the version that a policy matched."""
 
@@ -22,7 +22,7 @@ class Matched:
     kind: VersionedKind
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class MatchRule:
     """One `NamedRuleWithOperations`. Resources are pairs of plural and subresource, either of which may be `*`."""
 
@@ -66,7 +66,7 @@ def _has(values: frozenset[str], value: str) -> bool:
     return value in values or ALL in values
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Constraints:
     """The `matchConstraints` of a policy, or the `matchResources` of a binding. Without rules, every resource matches."""
 

@@ -1,10 +1,10 @@
 """Compiles one policy and evaluates it for a request."""
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.policies import structures
 from manager.apimachinery.policies.expression import CelExpression, NoResult, compiled
 from manager.apimachinery.policies.matching import Constraints
@@ -23,7 +23,7 @@ CODES = {"Forbidden": 403, "Unauthorized": 401, "RequestEntityTooLarge": 413}
 UNPROCESSABLE = 422
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Denial:
     """A policy's denial of a request. `reason` is the reason in the response."""
 
@@ -31,7 +31,7 @@ class Denial:
     reason: str = INVALID
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CelValidation:
     """One validation: its expression, and the message for a failure."""
 
@@ -56,7 +56,7 @@ class CelValidation:
         return text if len(text.encode()) <= LONGEST_MESSAGE and "\n" not in text else ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Subject:
     """The inputs of a policy. `known` are the variables of the request, and `rights` are the authorizer variables."""
 
@@ -64,7 +64,7 @@ class Subject:
     rights: Mapping[str, Any]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CompiledPolicy:
     """A compiled policy. `lenient` means failurePolicy Ignore, which admits the request if an expression fails."""
 

@@ -1,11 +1,12 @@
 """The admission request: one write, with the new and the old object."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import StrEnum
 from typing import Any
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.meta.attributes import User, user_info
 from manager.apimachinery.meta.status import ObjectName
 
@@ -24,7 +25,7 @@ class Operation(StrEnum):
 _OPTIONS = {Operation.CREATE: "CreateOptions", Operation.UPDATE: "UpdateOptions", Operation.DELETE: "DeleteOptions"}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class VersionedKind:
     """A kind in a version."""
 
@@ -40,7 +41,7 @@ class VersionedKind:
         return f"{self.group}/{self.version}, Kind={self.kind}"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class VersionedResource:
     """A resource in a version."""
 
@@ -53,7 +54,7 @@ class VersionedResource:
         return {"group": self.group, "version": self.version, "resource": self.plural}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class AdmissionRequest:
     """A write, before it is stored.
 

@@ -7,7 +7,6 @@ import re
 import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
-from dataclasses import dataclass
 from datetime import UTC, datetime
 from functools import wraps
 from inspect import getdoc
@@ -16,6 +15,7 @@ from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec
 import click
 
 from apis.problems import Gone
+from apis.values import value_class
 from manager.cli.common import NAMESPACE, connect, context_option, failing_plainly, kubeconfig_option, say, say_warning
 from manager.common.frontends import report_retry
 from manager.permit_client.session import HOME, PROGRAM, Session
@@ -47,7 +47,7 @@ class Named(click.Command):
         return text.replace("copyhold permit", "kubectl permit") if ctx.command_path.startswith("kubectl") else text
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Access:
     """The connection options: the server, the user to impersonate, and the namespace."""
 

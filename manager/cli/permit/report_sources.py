@@ -1,12 +1,13 @@
 """Reads the permits and the public keys for an access report, from the cluster or from exports."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from functools import cache
 
 from apis.meta import Manifest
 from apis.problems import Forbidden, Invalid, Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.cli.permit.options import Access
 from manager.permit_client import client, export
 from manager.permit_client.report import OTHER_NAMESPACES
@@ -14,7 +15,7 @@ from manager.permit_client.trail import cluster_keys, transitions_of
 from manager.permits.status import place_of
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Sources:
     """The input of a report. `namespace` is the selected one, and `gaps` describe what could not be read."""
 

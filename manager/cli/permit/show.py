@@ -61,7 +61,6 @@ def list_(
     """
     from manager.cli.permit.table import table
     from manager.permit_client import client
-    from manager.permit_client.identity import comparable
     from manager.permits.status import is_requester, obstacle, phase_of, place_of
     from policy.permits.actors import actor_of
 
@@ -74,6 +73,8 @@ def list_(
                 scope = "" if everywhere else f"namespace {connection.namespace}"
             found = [one for one in found if not phases or phase_of(one) in phases]
             if mine:
+                from manager.permit_client.identity import comparable  # it loads all kinds
+
                 me = await comparable(connection.cluster, actor_of(await connection.cluster.user_info()))
                 found = [one for one in found if is_requester(one, me)]
             if to_review:

@@ -1,11 +1,11 @@
 """Verifies and formats a permit's audit trail: each transition, whether it is intact, and any other verification failures."""
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
 
 from apis.meta import Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.cli.permit.describe import StyledLine
 from manager.kube.interfaces import ClusterReader
 from manager.permit_client.export import Line, permit_in
@@ -15,7 +15,7 @@ from manager.permits.status import place_of, status_of
 from policy.plan.messages.failures import counted
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class TrailReport:
     """The result of a verification. `broken` names the permit and its first error, and is empty if there is none."""
 

@@ -6,9 +6,9 @@ All text from manifests and from the cluster is in code blocks, in which markup,
 import re
 from bisect import bisect_right
 from collections.abc import Sequence
-from dataclasses import dataclass
 
 from apis.problems import Problem
+from apis.values import value_class
 from manager.cli.plan_output.highlights import highlights
 from manager.cli.plan_output.targets import PlanLine, row
 from manager.cli.plan_output.text import is_unchanged, parent_lines, total
@@ -23,7 +23,7 @@ MAX_LINE = 2_000
 """The maximum length of a line, so that one message cannot displace its whole section."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Section:
     """A code block, and the Markdown before and after it."""
 

@@ -2,11 +2,11 @@
 
 import json
 from collections.abc import Iterator
-from dataclasses import dataclass
 from typing import Any
 
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.cli.plan_output.subjects import granted, revoked
 from manager.common.frontends import plain
 from manager.dryrun.preview import FieldChange
@@ -27,7 +27,7 @@ VALUE = 60
 """The maximum length of a value that is shown."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PlanLine:
     """One line of text, and how it is coloured on a terminal."""
 

@@ -2,11 +2,11 @@
 
 import asyncio
 from collections.abc import Iterator
-from dataclasses import dataclass
 
 from apis.kind import Parent
 from apis.problems import Blocked, Gone, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.cli.apply.question import ask
 from manager.cli.common import MANAGER, NEEDS_USER, connect, put, say
 from manager.cli.rollout_status import find_parent
@@ -18,7 +18,7 @@ from policy.plan.messages.failures import counted
 from policy.removal.confirmations import confirm_command
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Request:
     """The arguments of `copyhold confirm`."""
 

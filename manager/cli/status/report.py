@@ -2,13 +2,14 @@
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict
 from datetime import datetime
 from typing import NamedTuple
 
 from apis.copyhold.tenant import KIND as TENANT
 from apis.kind import Kind
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.cli.common import NEEDS_USER
 from manager.overview.controller_health import ControllerHealth, Health
 from manager.overview.subjects import Source
@@ -29,7 +30,7 @@ class Omission(NamedTuple):
     only: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Report:
     """`checked` counts the objects by their noun."""
 

@@ -4,13 +4,13 @@ import asyncio
 import json
 import time
 from contextlib import suppress
-from dataclasses import dataclass
 from datetime import UTC, datetime
 
 import click
 
 from apis.problems import Blocked, Gone, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.cli.common import connect, put, until_signal
 from manager.cli.status.report import Report, report_of
 from manager.cli.status.text import lines
@@ -28,7 +28,7 @@ PAUSE = 1.0
 """Seconds in which a watch collects events."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Request:
     """The arguments of `copyhold status`."""
 

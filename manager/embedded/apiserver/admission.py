@@ -9,10 +9,10 @@
 | `judge` | a write that a ValidatingAdmissionPolicy denies |
 """
 
-from dataclasses import dataclass
 from typing import Protocol
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.meta.attributes import User
 from manager.apimachinery.meta.status import Cause, ObjectName, forbidden, not_found
 from manager.embedded.storage.store import Store, StoreKey
@@ -23,7 +23,7 @@ IMMORTAL = ("default", "kube-system", "kube-public")
 TERMINATING = "NamespaceTerminating"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Attempt:
     """A write that has not been admitted yet. `new` is None for a delete, and `old` is None for a create."""
 
@@ -50,7 +50,7 @@ class Shaper(Protocol):
         """Return the mutated object and warnings for the client, or raise StatusError to reject the write."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Admission:
     """The admission steps that run before a write."""
 

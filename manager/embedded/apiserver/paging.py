@@ -5,10 +5,10 @@ https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-a
 
 import base64
 import binascii
-from dataclasses import dataclass
 
 import orjson
 
+from apis.values import value_class
 from manager.apimachinery.meta.selectors import everything, fields, labels
 from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, expired, invalid
 from manager.embedded.apiserver.presenting import Page
@@ -25,7 +25,7 @@ _EXPIRED = (
 )
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Wanted:
     """The parameters of a list or watch. `revision` is None if the resourceVersion is "" or "0"."""
 

@@ -4,7 +4,7 @@ https://kubernetes.io/docs/reference/using-api/api-concepts/#alternate-represent
 """
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime
 from enum import StrEnum
 from functools import lru_cache
@@ -13,6 +13,7 @@ from typing import Any, Protocol
 import orjson
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.meta import convert
 from manager.apimachinery.meta.served import Served, TableColumn
 from manager.apimachinery.meta.status import StatusError, not_acceptable
@@ -36,7 +37,7 @@ class Shape(StrEnum):
     TABLE = "Table"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Representation:
     """The result of content negotiation. `include` is the includeObject of a Table: None, Metadata or Object."""
 
@@ -94,7 +95,7 @@ class Rows(Protocol):
         """Return one cell for each served column."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Page:
     """One page of a list, or the whole list, at `revision`."""
 
@@ -111,7 +112,7 @@ class Decoder(Protocol):
         """Return the decoded object. It is shared, so do not modify it."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Presenter:
     """Encodes the responses to one request."""
 

@@ -1,9 +1,10 @@
 """Implements the `scale`, `eviction` and `finalize` subresources. For `status`, see `Strategy.prepare_status`."""
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.kinds import namespaces
 from manager.apimachinery.meta.served import Served
 from manager.apimachinery.meta.status import Cause, ObjectName, bad_request, conflict, invalid
@@ -17,7 +18,7 @@ _BUILTIN = (".spec.replicas", ".status.replicas", "")
 SCALE = Served("autoscaling", "v1", "Scale", "scales", namespaced=True)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ScalePaths:
     """The paths of an object's replica counts and selector."""
 

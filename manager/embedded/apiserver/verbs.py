@@ -6,13 +6,14 @@ Sources: https://kubernetes.io/docs/reference/using-api/api-concepts/ and the re
 
 import random
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
 import orjson
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.crd import structural
 from manager.apimachinery.crd.notices import notices
 from manager.apimachinery.kinds import customs
@@ -56,7 +57,7 @@ SUFFIX = "bcdfghjklmnpqrstvwxz2456789"
 """The characters of generated names. There are no vowels, so they cannot form words."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Done:
     """The result of a successful write. `manifest` is returned to the client. `stored` is None if nothing was stored."""
 
@@ -67,7 +68,7 @@ class Done:
     warnings: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Verbs:
     """The write verbs on a store. `clock` returns the time in UTC."""
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 import orjson
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.meta.selectors import FieldTerm, Test, everything, matches
 from manager.apimachinery.meta.status import StatusError
 from manager.embedded.apiserver.presenting import Presenter
@@ -19,7 +20,7 @@ BEHIND = 20_000
 """A watch is ended if more changes than this are queued, because its client reads too slowly."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ObjectFilter:
     """Selects the objects of a list or watch."""
 

@@ -8,10 +8,11 @@ fail, it returns the error of the first.
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import lru_cache
 from urllib.parse import unquote
 
+from apis.values import value_class
 from manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, AUTHENTICATED, MASTERS, RequestAttributes, User
 from manager.apimachinery.meta.causes import quote
 from manager.apimachinery.meta.status import StatusError, bad_request
@@ -77,7 +78,7 @@ class Impersonation:
         self._last_mode[name] = mode
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Mode:
     """An impersonation mode. The legacy mode has an empty name."""
 
@@ -108,7 +109,7 @@ def _mode_applies(mode: _Mode, sender: User, wanted: User) -> bool:
     return True
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Check:
     """The authorization checks of one mode for one request, in the real server's order."""
 

@@ -2,9 +2,9 @@
 
 from collections import OrderedDict
 from collections.abc import Iterator
-from dataclasses import dataclass
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, MASTERS, AuthDecision, RequestAttributes, User
 from manager.apimachinery.meta.causes import quote
 from manager.apimachinery.meta.status import StatusError
@@ -24,7 +24,7 @@ KEPT = 20_000
 """The maximum number of cached decisions. The cache is cleared when a role or binding changes."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GrantedRule:
     """A rule that applies to a user. `source` describes the binding that grants it."""
 
@@ -32,7 +32,7 @@ class GrantedRule:
     source: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _SubjectBinding:
     """A binding, indexed by one of its subjects. If several subjects match a user, the first one is reported."""
 

@@ -6,10 +6,10 @@ TokenReview and TokenRequest (the `token` subresource of a ServiceAccount).
 
 import json
 from collections.abc import Callable
-from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 
 from apis.meta import Manifest, split_api_version
+from apis.values import value_class
 from manager.apimachinery.meta.attributes import RequestAttributes, User, user_info
 from manager.apimachinery.meta.causes import quote
 from manager.apimachinery.meta.status import Cause, ObjectName, bad_request, conflict, invalid, not_found
@@ -28,7 +28,7 @@ LONGEST = 1 << 32
 BINDABLE = {"Pod": "pods", "Secret": "secrets", "Node": "nodes"}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Reviews:
     """Answers reviews. Each method takes the decoded body and returns the body of a 201, without managedFields."""
 

@@ -4,17 +4,17 @@ Source: https://kubernetes.io/docs/reference/access-authn-authz/rbac/ and the be
 """
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 from itertools import product
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.meta.attributes import RequestAttributes
 from manager.embedded.auth.refusal import quoted_list
 
 ALL = "*"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RbacRule:
     """One PolicyRule. Empty `names` matches every name. `urls` holds the nonResourceURLs."""
 

@@ -10,13 +10,13 @@ import uuid
 from base64 import urlsafe_b64decode, urlsafe_b64encode
 from binascii import Error
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any
 
 import orjson
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.meta.attributes import ACCOUNT_PREFIX, AUTHENTICATED, User
 from manager.embedded.auth.objects import Objects
 from manager.embedded.auth.refusal import quoted_list
@@ -36,7 +36,7 @@ class BadToken(Exception):
     """The token is invalid. The message says why, and is returned in a TokenReview."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class BoundObject:
     """An object that must exist, in addition to the ServiceAccount, for a token to be valid."""
 

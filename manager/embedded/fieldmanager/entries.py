@@ -1,7 +1,6 @@
 """Decodes and encodes the entries of `metadata.managedFields`: field manager, fields, time and API version."""
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 from datetime import UTC, datetime
 from functools import lru_cache
 from typing import Any
@@ -9,13 +8,14 @@ from typing import Any
 import orjson
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.meta.fields import FieldSet
 from manager.embedded.fieldmanager.typed import same
 
 APPLY, UPDATE = "Apply", "Update"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ManagerKey:
     """Identifies a managedFields entry. For each subresource, a manager has one Apply entry and one Update entry per version."""
 
@@ -36,7 +36,7 @@ class ManagerKey:
         return f"{text} using {self.api_version}" if self.operation == UPDATE else text
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ManagedEntry:
     """The fields that one manager owns, with the API version and the time (RFC 3339, whole seconds)."""
 

@@ -16,12 +16,13 @@ Arguments are never modified. All versions of a kind are assumed to have the sam
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime
 from functools import cache
 from typing import Any
 
 from apis.meta import Manifest, split_api_version
+from apis.values import value_class
 from manager.apimachinery.kinds.codec import codec
 from manager.apimachinery.kinds.types import facts
 from manager.apimachinery.meta.fields import FieldSet, Tree, difference, intersection, paths, union, within, without
@@ -136,7 +137,7 @@ def update(
     return with_entries(content, encode(_cap_updates(_after_scale(managed, after, key) if subresource == SCALE else after)))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Request:
     type: MergeType
     api_version: str
@@ -288,7 +289,7 @@ def apply(
     return keep_times(result, live) if live is not None else result
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Patch:
     live: Manifest | None  # without managedFields
     config: Manifest

@@ -5,6 +5,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from urllib.parse import parse_qs
 
+from apis.values import value_class
+
 Headers = Sequence[tuple[str, str]]
 """The header names and values, as they were received."""
 
@@ -43,7 +45,7 @@ class Request:
         return {name.lower(): value for name, value in reversed(self.headers)}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Reply:
     """An HTTP response. `warnings` are sent as Warning headers with the code 299."""
 
@@ -59,7 +61,7 @@ class Reply:
 _VERBS = {"POST": "create", "PUT": "update", "PATCH": "patch"}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Route:
     """The resource that a request path addresses, and the verb for authorization."""
 

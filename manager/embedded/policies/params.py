@@ -1,9 +1,9 @@
 """Looks up the parameter objects that a binding passes to its policy, by name or by selector."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
 
 from apis.meta import Manifest, split_api_version
+from apis.values import value_class
 from manager.apimachinery.meta.served import Served
 from manager.apimachinery.policies.matching import labels, selector
 from manager.apimachinery.policies.request import VersionedKind
@@ -19,7 +19,7 @@ class Misconfigured(Exception):
     """A policy or binding cannot be evaluated. The message says why."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Params:
     """Finds parameters among the stored objects."""
 

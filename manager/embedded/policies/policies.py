@@ -1,9 +1,9 @@
 """Evaluates all stored policies and their bindings for a write, in order. A write that matches no policy costs nothing."""
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, forbidden, not_found
 from manager.apimachinery.policies.matching import Constraints, Labels, Matched, NamespaceLabels, labels
 from manager.apimachinery.policies.policy import CODES, UNPROCESSABLE, CompiledPolicy, Denial, Subject, compile_policy
@@ -35,7 +35,7 @@ UNSEEN = frozenset((group, plural) for group, plurals in _REVIEWS.items() for pl
 """Resources that policies never apply to, because a cluster cannot work without them."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PolicyBinding:
     """A ValidatingAdmissionPolicyBinding: the resources that it matches, its parameters and its validation actions."""
 
@@ -57,7 +57,7 @@ class PolicyBinding:
         )
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class BoundPolicy:
     """A policy with its bindings."""
 
@@ -65,7 +65,7 @@ class BoundPolicy:
     bindings: tuple[PolicyBinding, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PolicyRefusal:
     """A denial, with the names of its policy and binding. `binding` is empty if the policy itself is misconfigured."""
 

@@ -1,9 +1,10 @@
 """The object that a request addresses, and the options that all write requests share."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.meta.attributes import User
 from manager.apimachinery.meta.served import Served
 from manager.apimachinery.meta.status import Cause, ObjectName, StatusError, bad_request, invalid
@@ -12,7 +13,7 @@ from manager.embedded.storage.registry import place_of
 from manager.embedded.storage.store import StoreKey
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Target:
     """An object, or a collection if `name` is empty."""
 
@@ -46,7 +47,7 @@ LONGEST_MANAGER = 128
 APPLY = "application/apply-patch+yaml"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RequestOptions:
     """The options of a write. `manager` is the fieldManager parameter, and `agent` is the User-Agent header.
 
@@ -134,7 +135,7 @@ def _validate_field_validation(value: str) -> Sequence[Cause]:
 BACKGROUND, FOREGROUND, ORPHAN = "Background", "Foreground", "Orphan"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class DeleteOptions:
     """The options of a delete. None means that the option is not set."""
 

@@ -2,10 +2,10 @@
 
 from base64 import b64decode
 from collections.abc import Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.policies.expression import CelExpression, compiled
 from manager.apimachinery.policies.matching import Constraints, Matched, NamespaceLabels
 from manager.apimachinery.policies.policy import holds
@@ -16,7 +16,7 @@ from policy.cel.types import BOOL
 TIMEOUT = 10
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Hook:
     """A compiled webhook. `url` is empty if it refers to a Service, because Services have no endpoints in this cluster."""
 

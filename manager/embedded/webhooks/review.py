@@ -3,12 +3,12 @@
 import hashlib
 from base64 import b64decode
 from collections.abc import Mapping
-from dataclasses import dataclass
 from typing import Any
 
 import orjson
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.apimachinery.meta.causes import quote
 from manager.apimachinery.meta.status import Cause, ObjectName, StatusError
 from manager.apimachinery.policies.matching import Matched
@@ -24,7 +24,7 @@ _VOLATILE_METADATA = ("uid", "creationTimestamp", "managedFields")
 """Metadata that the server sets to new values each time that the request is handled."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class WebhookCall:
     """A pending webhook call. Equivalent calls have the same `digest`."""
 
@@ -37,7 +37,7 @@ class WebhookCall:
         return orjson.dumps({"kind": KIND, "apiVersion": API_VERSION, "request": {"uid": uid, **self.request}})
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CallResult:
     """The result of a call: the response, or the reason for the failure."""
 

@@ -2,18 +2,19 @@
 
 import base64
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from pathlib import Path
 from typing import Any, TypeVar
 
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 
 T = TypeVar("T")
 _TYPES = {str: "a string", bool: "true or false", list: "a list", dict: "a mapping"}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Entry:
     """A mapping in `file`. `title` names the entry, such as `user 'alice'`, and `prefix` is the mapping's path inside it."""
 

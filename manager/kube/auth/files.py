@@ -2,7 +2,7 @@
 
 import os
 import re
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -10,6 +10,7 @@ import yaml
 
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.auth.entry import Entry
 from policy.kube.yaml_scalars import scalar
 
@@ -40,7 +41,7 @@ class Selection(NamedTuple):
     user_name: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Merged:
     """The files in the order of KUBECONFIG. The first file that has an entry or a current context wins."""
 

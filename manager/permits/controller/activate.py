@@ -1,6 +1,6 @@
 """Applies all approved targets of a permit or none, and repairs them while the permit is active."""
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime
 from functools import partial
 
@@ -11,6 +11,7 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from manager.kube.resources import NAMESPACES
 from manager.permits.controller.context import Permits
 from manager.permits.controller.timers import apply_with_timers
@@ -48,7 +49,7 @@ RETRY_DELAY = 1.0
 """Seconds until such a target is tried again."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class StepOutcome:
     """The new status, its transition, and the seconds until the next reconcile if no event triggers one earlier."""
 

@@ -1,15 +1,16 @@
 """The state that all permits of a replica share: signing keys, the controller's namespace, and observers."""
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.permits.notifications.notifier import Notifier
 from manager.permits.signing.keys import Keyring
 from manager.permits.validation.template import TemplateOf
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PermitObserver:
     """Callbacks for each stored transition, a permit's phase, and the seconds that an approval or a removal took."""
 
@@ -19,7 +20,7 @@ class PermitObserver:
     removed: Callable[[float], None] = lambda _seconds: None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Permits:
     """The state that all permits of a replica share.
 

@@ -1,12 +1,12 @@
 """Builds the snapshot of a new permit for its review, and retries a failed permit."""
 
-from dataclasses import dataclass
 from datetime import datetime
 
 from apis.kind import Parent
 from apis.meta import Manifest
 from apis.problems import Blocked, Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.permits.controller.context import Permits
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.build import Prepared, Stuck, prepare, recheck_snapshot
@@ -25,7 +25,7 @@ from policy.permits.transition import Transition
 CONDITIONS_NOT_MET = "ApprovalConditionsNotMet"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PrepareOutcome:
     """The new status and its transition. If there is no transition, `problem` is the reason why the permit is blocked.
 

@@ -9,7 +9,6 @@ Revoking needs no template, source or audit trail.
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
 from datetime import datetime
 
 from apis.copyhold.permitstatus import Phase
@@ -17,6 +16,7 @@ from apis.kind import Parent
 from apis.meta import FINALIZER, Manifest
 from apis.problems import Stale, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.interfaces import Resource
 from manager.permits.controller.activate import StepOutcome, activate, examine, keep, offered_spec
 from manager.permits.controller.bound_roles import CHECK_RETRY_DELAY, check_roles
@@ -63,7 +63,7 @@ _TRANSIENT_PHASES = frozenset({Phase.CREATED, Phase.RETRYING, Phase.APPROVED})
 """Phases that the controller leaves without any action by a user."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PermitReconciler:
     """The `Reconciler` of ResourcePermits."""
 

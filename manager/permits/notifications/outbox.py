@@ -9,13 +9,13 @@ import gzip
 import json
 import zlib
 from base64 import b64decode, b64encode
-from dataclasses import dataclass
 from datetime import datetime
 
 import orjson
 
 from apis.meta import GROUP, Manifest
 from apis.problems import AlreadyExists, Gone
+from apis.values import value_class
 from manager.kube.interfaces import Cluster
 from manager.kube.resources import SECRETS
 from policy.kube.timestamps import parse_time
@@ -33,7 +33,7 @@ _PAYLOAD = "message.json.gz"
 _MAX_PAYLOAD = 1 << 20
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Outbox:
     """The outbox of the receiver whose Secret is named `receiver`. Each method raises the errors of the API server."""
 

@@ -5,12 +5,12 @@ wait is over, so that neither a restart nor another replica repeats the message.
 """
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
 from datetime import datetime
 
 import structlog
 
 from apis.meta import Manifest, Ref
+from apis.values import value_class
 from manager.common.pacing import paced
 from manager.permits.notifications.known_permits import KnownPermits
 from manager.permits.notifications.outbox import Outbox
@@ -22,7 +22,7 @@ from policy.permits.subscription import Subscription
 log = structlog.get_logger("copyhold")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Reminders:
     """The reminders of one receiver. Each method raises the errors of the API server."""
 

@@ -15,7 +15,7 @@ still verifies. Raises Blocked (an administrator must repair the Secret), Gone (
 import asyncio
 from base64 import b64decode, b64encode
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import datetime, timedelta
 
 import structlog
@@ -24,6 +24,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from apis.meta import Manifest
 from apis.problems import Blocked, Gone, Stale
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.interfaces import Cluster
 from manager.kube.resources import CONFIG_MAPS, SECRETS
 from manager.permits.signing import ed25519
@@ -46,7 +47,7 @@ STRANGE_BOUND = 1000
 log = structlog.get_logger()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Keys:
     """The current signing key, and all public keys by ID."""
 

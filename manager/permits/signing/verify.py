@@ -15,13 +15,13 @@ detected only by comparing it with the transition hashes in Events and logs.
 """
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
 from enum import StrEnum
 from functools import partial
 from typing import Any
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
+from apis.values import value_class
 from manager.permits.signing import ed25519
 from policy.kube.canonical import canonical
 from policy.permits.approvals import required_approvals
@@ -42,7 +42,7 @@ class FindingPart(StrEnum):
     APPROVALS = "approvals"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Finding:
     """A verification error. `index` is the index of the transition that it concerns, if any."""
 

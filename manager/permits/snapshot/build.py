@@ -9,7 +9,7 @@ Nothing is written here. The caller stores the Secret values (`secrets.py`) and 
 
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from datetime import datetime
 
 from apis.copyhold.resourcepermit import KIND
@@ -18,6 +18,7 @@ from apis.kind import Parent
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.interfaces import Actor, Cluster
 from manager.kube.resources import SERVICE_ACCOUNTS
 from manager.permits.snapshot import grants as permissions
@@ -57,7 +58,7 @@ class Stuck(Exception):
         self.sources = frozenset(sources)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Prepared:
     """A snapshot and the result of its dry run.
 

@@ -15,7 +15,7 @@ not exist yet cannot be dry-run either. It grants no more than that role, which 
 
 import asyncio
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime
 
 from apis.intent import Intent
@@ -23,6 +23,7 @@ from apis.kind import Parent
 from apis.meta import RBAC, Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.dryrun.preview import DryRun, Preview
 from manager.kube.interfaces import Cluster
 from manager.kube.resources import NAMESPACES
@@ -50,7 +51,7 @@ _HARMLESS = frozenset({Reason.CONDITION_NOT_MET, Reason.UNCHANGED})
 """Reasons for skipping a target that are not errors."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class DryRunResult:
     """The rows of `status.preview`, and the first error that prevents applying the snapshot, or ""."""
 

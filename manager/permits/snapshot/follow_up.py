@@ -5,7 +5,7 @@ permits would then conflict on their shared targets. The follow-up therefore app
 """
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 
 import structlog
 
@@ -13,6 +13,7 @@ from apis.copyhold.resourcepermit import KIND
 from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked
+from apis.values import value_class
 from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import CONFIG_MAPS
 from manager.permits.signing import keys, verify
@@ -24,7 +25,7 @@ from policy.plan.ownership.succession import extends
 log = structlog.get_logger("copyhold")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Predecessor:
     """The permit whose snapshot a follow-up continues, and its targets with the values of Secrets."""
 

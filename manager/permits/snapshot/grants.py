@@ -7,11 +7,11 @@ other authorizers are not seen. Bindings to `system:authenticated` are not count
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import dataclass
 from typing import Final
 
 from apis.meta import RBAC, Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
+from apis.values import value_class
 from manager.kube.interfaces import Actor, ClusterReader
 from manager.kube.resources import RBAC_RESOURCES
 from policy.permits.bindings import RbacObjects, resolve_bindings, rows
@@ -83,7 +83,7 @@ async def _target_rbac(reader: ClusterReader, target: Manifest, actor: Actor | N
 # The RBAC objects that exist in the cluster.
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Existing:
     """The relevant bindings and ClusterRoles of the cluster, and unresolved rows for those that could not be read."""
 

@@ -1,18 +1,19 @@
 """Finds the scope of each rendered kind, from discovery or from a CRD among the same manifests."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.dryrun.folder import declared_kinds
 from manager.kube.interfaces import ClusterReader, Resource
 
 DEFINITION = "CustomResourceDefinition"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Kinds:
     """The served kinds of some manifests, and those that their own CustomResourceDefinitions will add."""
 

@@ -1,7 +1,7 @@
 """Arranges a permit's targets in its stored snapshot, reads them back, and enforces the snapshot's size limit. Pure."""
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 import orjson
@@ -10,6 +10,7 @@ from apis.intent import Group, Intent, Policy
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.ssa.masking import is_secret
 from policy.ssa.payload import Desired
 
@@ -17,7 +18,7 @@ LARGEST = 512 * 1024
 """The maximum bytes of a snapshot as JSON. It is stored with the inventory and the audit trail, and etcd allows 1.5 MiB."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Rendered:
     """A group of the template, and its rendered targets."""
 

@@ -1,7 +1,7 @@
 """Turns rendered documents into targets: assigns their namespaces and rejects objects that a permit may not create."""
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any
 
 from apis.intent import Group, Identity, ScopeKind
@@ -9,6 +9,7 @@ from apis.kind import kinds
 from apis.meta import GROUP, Key, Manifest, Ref
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.interfaces import Resource
 from manager.permits.snapshot.kinds import DEFINITION, kinds_of
 from manager.permits.snapshot.layout import Rendered
@@ -64,7 +65,7 @@ def _group_targets(groups: Sequence[Group], origins: Sequence[Group], targets: S
         yield Rendered(group, tuple(target for key, target in chosen.items() if first[key] is group))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Placer:
     case: PermitRequest
     accounts: Accounts

@@ -1,6 +1,5 @@
 """A parsed permit and its template: the requester, the parameters, the ServiceAccount and the variables for rendering."""
 
-from dataclasses import dataclass
 from datetime import datetime
 
 from apis.copyhold.globalresourcepermittemplate import GlobalResourcePermitTemplateSpec
@@ -11,6 +10,7 @@ from apis.kind import Parent
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.interfaces import Actor
 from manager.permits.validation.params import validate
 from manager.permits.validation.template import KINDS
@@ -19,7 +19,7 @@ from policy.kube.timestamps import format_time
 from policy.plan.decide import Owner
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PermitRequest:
     """A permit and its template, parsed; `params` has the defaults of the template's schema."""
 

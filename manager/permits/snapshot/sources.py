@@ -13,6 +13,7 @@ from apis.intent import Engine, Group, Query
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.interfaces import Actor
 from manager.permits.snapshot.request import PermitRequest
 from manager.reconcile.applying.denials import Denials
@@ -26,7 +27,7 @@ Found = dict[str, list[Manifest]]
 """The objects for each `index` of a template's context."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GroupContext:
     """A group and its template variables.
 

@@ -1,9 +1,8 @@
 """The permit webhook's reads from the API server, with the controller's permissions. No decision uses a cache."""
 
-from dataclasses import dataclass
-
 from apis.copyhold import resourcepermit, resourcepermittemplate
 from apis.meta import GROUP, Manifest
+from apis.values import value_class
 from manager.controller.cache import Cache
 from manager.kube.interfaces import Cluster
 from manager.permits.requester import access_review, by_another_authorizer, is_permitted
@@ -13,7 +12,7 @@ from policy.permits.errors import Refused
 from policy.permits.requester import refusal
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Lookups:
     """Reads objects for the webhook. Each method raises the errors of the API server."""
 

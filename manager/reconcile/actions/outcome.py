@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import datetime
 
 from apis.problems import Conflict, Gone, Problem, Stale
@@ -49,7 +49,7 @@ def never() -> bool:
     return False
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ExecuteOptions:
     """The executor's inputs besides the plan."""
 

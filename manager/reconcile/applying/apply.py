@@ -16,6 +16,7 @@ from apis.problems import Conflict, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import STRICT
+from apis.values import value_class
 from manager.common.logs import logger
 from manager.common.pacing import paced
 from manager.kube.interfaces import WRITE_TIMEOUT, Cluster
@@ -52,7 +53,7 @@ async def unsaved() -> None:
     """The `Save` of a plan that only removes targets, which needs no record in advance."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Turns:
     """The lock and the write slots that the concurrent batches of one parent share. Any batch can take a free slot."""
 
@@ -60,7 +61,7 @@ class Turns:
     writers: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(sys.maxsize))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ApplyHooks:
     """The callbacks and options for `apply_plan`. `between`, `until`, `whole` and `stopped` are passed on to `ExecuteOptions`."""
 

@@ -1,11 +1,12 @@
 """Lets a parent inherit the previous writer's fields before its apply, if a dry run accepts the result."""
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 import orjson
 
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Rejected
+from apis.values import value_class
 from manager.kube.interfaces import Cluster
 from manager.reconcile.applying.ssa import (
     actor_for,
@@ -58,7 +59,7 @@ async def _read(cluster: Cluster, owner: Owner, decision: Decision) -> Manifest:
     return await try_read(cluster, owner, decision, required=False) or await read_unchanged_metadata(cluster, owner, decision)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PlannedTransfer:
     """A transfer that has not been written. `after` and `previous` are from `after_transfer`."""
 

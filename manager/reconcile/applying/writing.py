@@ -1,11 +1,12 @@
 """Executes a Create, Adopt or Apply, with the second attempts that a conflict or a rejection may allow."""
 
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from apis.meta import Manifest
 from apis.problems import Conflict, Forbidden, QuotaExceeded, Rejected, Stale
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.interfaces import Applied, Cluster
 from manager.kube.permissions import is_allowed_for
 from manager.kube.resources import QUOTAS
@@ -26,7 +27,7 @@ OBSTACLES = 2
 """The number of failed attempts that one write can recover from: a conflict after lost managedFields, and then a rejection."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RecreateGuard:
     """The checks of `policy.recreate` that need more than the target. `check` raises a Problem if the target must stay."""
 

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import lru_cache
 
 from apis.kind import Parent
@@ -10,6 +10,7 @@ from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from manager.kube.interfaces import Actor, ClusterReader, Pager, Resource
 from manager.kube.resources import NAMESPACES
 from manager.reconcile.applying.denials import Denials
@@ -22,7 +23,7 @@ CreatedBy = Callable[[str, Key], Awaitable[bool]]
 """Whether the parent with this UID has recorded that it created this target."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class LiveReader:
     """Reads live targets for one reconcile.
 

@@ -1,7 +1,7 @@
 """The inputs of the planner: the cluster as the controller sees it, and the part of a parent to plan."""
 
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence, Set
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import datetime
 from typing import Protocol
 
@@ -93,7 +93,7 @@ class PlanContext:
         return frozenset({self.accounts.manager_namespace})
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PlanRequest:
     """The part of a parent to plan."""
 
@@ -105,7 +105,7 @@ class PlanRequest:
     frozen: frozenset[str] = frozenset()  # units that are left unchanged
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class UnitProblem:
     """A problem that leaves the desired targets of a unit partly unknown. Nothing is pruned in that unit, or item."""
 

@@ -1,7 +1,7 @@
 """Plans a parent without writing a target: select units, read sources, render, read the live targets, and decide."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from datetime import datetime
 
 from apis.intent import CALLER, Identity, Intent
@@ -10,6 +10,7 @@ from apis.meta import Key
 from apis.parts import is_part, item_key, split_part
 from apis.problems import Invalid, Problem
 from apis.record import Record
+from apis.values import value_class
 from manager.common.pacing import paced
 from manager.kube.interfaces import Actor, Resource
 from manager.reconcile.planning.detours import without_detours
@@ -51,7 +52,7 @@ CONDITION_PERIOD = 60.0
 """Seconds after which a condition that uses `now` is evaluated again."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Proposal:
     """A plan, and the other results of planning."""
 

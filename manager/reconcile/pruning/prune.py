@@ -1,11 +1,12 @@
 """The step "prune": executes the removals that pass the gates, and requeues the others."""
 
 from collections.abc import Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
 from apis.kind import Parent
 from apis.meta import Key, older
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.reconcile.actions.outcome import Stopped, never
 from manager.reconcile.applying.apply import ApplyHooks, Save, apply_plan, unit_of
 from manager.reconcile.context import ReconcileContext, Result
@@ -99,7 +100,7 @@ async def prune(
     return pruning.result
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Pruning:
     """Judges and executes the removals of one plan. `result` collects the requeues."""
 

@@ -1,17 +1,18 @@
 """The result of rendering an instance of a Template: its documents, and the details that its status reports."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.render.documents import Document
 from policy.ssa.ownership import Live
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ResolvedParameter:
     """The value of a parameter, and its `valueFrom`. The status shows the value only if the Template asks for that."""
 
@@ -21,7 +22,7 @@ class ResolvedParameter:
     fallback: str = ""  # why it has its `defaultValue`
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class MappedObject:
     """A Secret or ConfigMap that is copied, and the problem of reading it, if any."""
 
@@ -30,7 +31,7 @@ class MappedObject:
     problem: Problem | None = None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GeneratedValues:
     """The findings about the targets that have generated values.
 
@@ -42,7 +43,7 @@ class GeneratedValues:
     retry_after: float | None = None  # seconds until an unreachable repository is tried again
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RenderedInstance:
     """An instance, rendered for one unit."""
 

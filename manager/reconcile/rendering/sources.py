@@ -13,6 +13,7 @@ from apis.kind import Parent
 from apis.meta import Key, Manifest, split_api_version
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.common.pacing import gathered
 from manager.common.plan_memory import check_kept, keep
 from manager.common.source_budget import READING, SourceBudget, Step
@@ -30,7 +31,7 @@ from policy.ssa.payload import SourceUse
 from policy.tenancy import Tenancy, Unit, check_reference
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Source:
     """An object or a list that was read, and can be watched. An empty `namespace` means all namespaces."""
 

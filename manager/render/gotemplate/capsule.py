@@ -3,9 +3,10 @@
 import hashlib
 import uuid
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any, ClassVar, Final
 
+from apis.values import value_class
 from manager.render import text
 from manager.render.age import age_key
 from manager.render.gotemplate import sprig
@@ -36,7 +37,7 @@ ALIASES: Final = {
 _AGE_KEY_STEPS: Final = 1000
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class AgeKeyPair(JsonObject):
     """The result of `generateAgeKey`."""
 

@@ -1,10 +1,11 @@
 """Describes a template function: its name, the Go types of its parameters, and the context that it receives."""
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import datetime
 from typing import Any, Final
 
+from apis.values import value_class
 from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import NeedsClock
 
@@ -15,7 +16,7 @@ A parameter of type `interface {}` receives nil for a missing value.
 """
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CallContext:
     """The context that functions receive from an execution: its budget, the time, and a source of random bytes."""
 
@@ -42,7 +43,7 @@ class CallContext:
         return self.source()(count)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class TemplateFunction:
     """A template function, which is invoked as `call(context, *arguments)`.
 

@@ -1,10 +1,10 @@
 """Splits a template into tokens, and applies its trim markers."""
 
 import unicodedata
-from dataclasses import dataclass
 from enum import Enum, auto
 from typing import Final
 
+from apis.values import value_class
 from manager.render.gotemplate.quote import printable, quote
 from manager.render.gotemplate.value import encoded
 
@@ -54,7 +54,7 @@ _ENDS: Final = " \t\r\n.,|:)("  # the characters that may follow a word
 _SINGLE: Final = {"=": TokenKind.ASSIGN, "|": TokenKind.PIPE}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GoToken:
     """A token. `at` counts characters from 0, and `line` starts at 1. The text of an ERROR token is its message."""
 

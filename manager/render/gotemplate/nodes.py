@@ -1,12 +1,13 @@
 """The syntax tree of a template. Each node prints as in Go's error messages; `at` is its character offset in the template."""
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final, TypeAlias
 
+from apis.values import value_class
 from manager.render.gotemplate.quote import quote
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Identifier:
     """A function's name."""
 
@@ -17,7 +18,7 @@ class Identifier:
         return self.name
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class VariableNode:
     """`$x` or `$x.a.b`. The first name includes the dollar sign."""
 
@@ -28,7 +29,7 @@ class VariableNode:
         return ".".join(self.names)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Dot:
     """`.`"""
 
@@ -38,7 +39,7 @@ class Dot:
         return "."
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Nil:
     """`nil`"""
 
@@ -48,7 +49,7 @@ class Nil:
         return "nil"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class FieldNode:
     """`.a.b`"""
 
@@ -59,7 +60,7 @@ class FieldNode:
         return "".join(f".{name}" for name in self.names)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ChainNode:
     """Fields of a term, as `(f .x).a.b`."""
 
@@ -71,7 +72,7 @@ class ChainNode:
         return _inner(self.term) + "".join(f".{name}" for name in self.names)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Bool:
     """`true` or `false`."""
 
@@ -82,7 +83,7 @@ class Bool:
         return "true" if self.value else "false"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Number:
     """A number: as int64, None where it does not fit, and as float64."""
 
@@ -95,7 +96,7 @@ class Number:
         return self.text
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class String:
     """A string; `quoted` is its literal."""
 
@@ -107,7 +108,7 @@ class String:
         return self.quoted
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Command:
     """A function or a value, and arguments."""
 
@@ -118,7 +119,7 @@ class Command:
         return " ".join(map(_inner, self.args))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Pipe:
     """A pipeline: commands that each receive the value of the previous one, and the variables that receive the result."""
 
@@ -136,7 +137,7 @@ class Pipe:
 Operand: TypeAlias = Identifier | VariableNode | Dot | Nil | FieldNode | ChainNode | Bool | Number | String | Pipe
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class TextNode:
     """Text that is written as it is."""
 
@@ -147,7 +148,7 @@ class TextNode:
         return self.text
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ActionNode:
     """A pipeline whose value is written, unless it sets variables."""
 
@@ -158,7 +159,7 @@ class ActionNode:
         return f"{{{{{self.pipe}}}}}"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Nodes:
     """A sequence of nodes."""
 
@@ -169,7 +170,7 @@ class Nodes:
         return "".join(map(str, self.nodes))
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class If:
     """`if`, and its `else`."""
 
@@ -182,7 +183,7 @@ class If:
         return _branch("if", self.pipe, self.body, self.otherwise)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class With:
     """`with`, and its `else`."""
 
@@ -195,7 +196,7 @@ class With:
         return _branch("with", self.pipe, self.body, self.otherwise)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Range:
     """`range`, and its `else`."""
 
@@ -208,7 +209,7 @@ class Range:
         return _branch("range", self.pipe, self.body, self.otherwise)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class TemplateNode:
     """`template`: another template is executed here."""
 
@@ -220,7 +221,7 @@ class TemplateNode:
         return f"{{{{template {quote(self.name)}{'' if self.pipe is None else f' {self.pipe}'}}}}}"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Break:
     """`break`"""
 
@@ -230,7 +231,7 @@ class Break:
         return "{{break}}"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Continue:
     """`continue`"""
 

@@ -1,15 +1,15 @@
 """Converts offsets in a template to the positions that error messages show."""
 
-from dataclasses import dataclass
 from typing import Final
 
+from apis.values import value_class
 from manager.render.gotemplate.value import encoded
 
 LONGEST: Final = 1024
 """The maximum number of characters of a node in a message. Go has no such limit."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class TemplateText:
     """The text of a template, and its name."""
 

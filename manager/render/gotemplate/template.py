@@ -1,10 +1,11 @@
 """`GoTemplate`: parse a template once, and execute it with any data."""
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from datetime import datetime
 from typing import Any
 
+from apis.values import value_class
 from manager.render.gotemplate.bounds import SOURCE, ExecutionBudget
 from manager.render.gotemplate.errors import TemplateError
 from manager.render.gotemplate.evaluate import Execution, MissingKey, Program
@@ -17,7 +18,7 @@ from manager.render.gotemplate.value import MISSING, encoded
 from manager.render.output import RenderedText
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GoTemplate:
     """A parsed template, including the templates that it defines."""
 

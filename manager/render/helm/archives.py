@@ -9,7 +9,7 @@ import shutil
 import sys
 from collections import OrderedDict
 from collections.abc import Sequence
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, replace
 from os import environ, getpid
 from pathlib import Path
 from time import monotonic
@@ -19,6 +19,7 @@ import orjson
 
 from apis.problems import Invalid, Problem, Unavailable
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.common import processes
 from manager.common.logs import logger
 from manager.render import wire
@@ -47,7 +48,7 @@ class RepositoryUnreachable(Unavailable):
         self.reason = Reason.REPOSITORY_UNREACHABLE
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Archive:
     """A chart on disk. `remote_schema` is set if its values schema has an external reference."""
 

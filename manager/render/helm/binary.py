@@ -9,12 +9,12 @@ import shutil
 import tempfile
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AsyncExitStack
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.common import processes
 from manager.common.confine import confine_child
 from manager.render.helm.chart import Release
@@ -34,7 +34,7 @@ MESSAGE: Final = 1024
 _OUTPUT_DIR: Final = "output"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class HelmLimits:
     """The limits of one run of helm. Sizes are in bytes, times in seconds."""
 
@@ -45,7 +45,7 @@ class HelmLimits:
     errors: int = MIB // 4  # stderr beyond this size is dropped
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Result:
     code: int
     output: bytes

@@ -1,19 +1,20 @@
 """The reference to a Helm chart, and the settings of a release."""
 
 import re
-from dataclasses import dataclass, field
+from dataclasses import field
 from hashlib import sha256
 from typing import Final
 from urllib.parse import urlsplit
 
 import orjson
 
+from apis.values import value_class
 from policy.kube.capabilities import Capabilities
 
 _EXACT: Final = re.compile(r"v?(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ChartRef:
     """The chart `name` in the repository (`https://`, `http://`) or registry (`oci://`) at `url`.
 
@@ -62,7 +63,7 @@ class ChartRef:
         return sha256(orjson.dumps(parts)).hexdigest()
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Release:
     """The inputs of `helm template`.
 

@@ -1,9 +1,8 @@
 """Renders a Go template or a chart several times, to learn which fields are generated and which of them `lookup` keeps."""
 
-from dataclasses import dataclass
-
 from apis.meta import Ref
 from apis.problems import Invalid
+from apis.values import value_class
 from manager.kube.resources import CRDS
 from manager.render.helm.lookup import Lookup
 from manager.stakater.generated.objects import OwnLookup, OwnObjects
@@ -38,7 +37,7 @@ async def probe_template(source: GoSource, namespace: str, lane: Lane) -> Object
     return await lane.run(find_generated, _objects(source.first), _objects(await source.render()), namespace)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ChartProbe:
     """Renders one chart for one namespace. The methods raise the problems of rendering and reading."""
 

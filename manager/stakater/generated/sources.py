@@ -1,11 +1,12 @@
 """Describes a Go template or a chart of any API group, so that the keeper can recognise its inputs and render it again."""
 
 from collections.abc import Awaitable, Callable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from apis.meta import Ref
+from apis.values import value_class
 from manager.render.documents import Document, GoJob
 from manager.render.helm.chart import Release
 from manager.render.helm.charts import Charts, RepositoryUnreachable
@@ -21,7 +22,7 @@ Output = tuple[Sequence[Document], tuple[Ref, ...]]
 RenderChart = Callable[[Capabilities | None, Lookup | None], Awaitable[Output]]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GoSource:
     """A Go template that uses random values. `first` is the rendering that has shown that."""
 
@@ -30,7 +31,7 @@ class GoSource:
     render: Callable[[], Awaitable[Output]]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ChartSource:
     """A chart. Without capabilities, `render` gives helm no cluster."""
 

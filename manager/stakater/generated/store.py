@@ -3,13 +3,14 @@
 from base64 import b64decode, b64encode
 from collections.abc import Collection
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import field
 from hashlib import sha256
 
 from apis.kind import Parent
 from apis.meta import GROUP, Manifest, text_at
 from apis.problems import Blocked, Forbidden, Gone, Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.controller.gc import list_parent_uids
 from manager.kube.interfaces import Cluster, ClusterReader
 from manager.kube.resources import SECRETS
@@ -24,7 +25,7 @@ TYPE = f"{GROUP}/rendering.v1"
 DATA_KEY = "rendering"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Slot:
     """The place of one rendering: an instance, the namespace that it renders for, and the field of its Template."""
 
@@ -40,7 +41,7 @@ class Slot:
         return f"copyhold-rendering-{digest[:32]}"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RenderingStore:
     """The stored renderings. Without a `writer`, it serves a preview, and saves nothing."""
 

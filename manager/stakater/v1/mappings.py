@@ -2,12 +2,12 @@
 
 import asyncio
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Problem
 from apis.reasons import Reason
 from apis.stakater.template import Mapping
+from apis.values import value_class
 from manager.reconcile.rendering.rendered import MappedObject
 from manager.render.documents import Document
 from manager.stakater.errors import with_reason
@@ -22,7 +22,7 @@ PLACE = "resourceMappings"
 """The prefix of a copy's source, as in `resourceMappings.secrets[0]`."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Copies:
     """The copies for one namespace. A failed mapping has its own problem, and does not affect the others."""
 

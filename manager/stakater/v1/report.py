@@ -5,13 +5,14 @@ the time of the last apply, and Ready contains no duration, so that a reconcile 
 """
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Any
 
 from apis.meta import Key, Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Record
+from apis.values import value_class
 from manager.reconcile.rendering.rendered import MappedObject, RenderedInstance
 from manager.reconcile.reporting.status import StatusInput, condition, conditions, failed_to, heirs, line
 from manager.stakater.generated.report import rendering_fields, warnings
@@ -49,7 +50,7 @@ def report(standing: StatusInput) -> Manifest:
     return status if kept is None else status | {KEPT_FOR: kept}
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Findings:
     """The results of a reconcile by namespace. `fast` has the frozen namespaces, which stay Deployed if the parent is blocked."""
 

@@ -1,7 +1,6 @@
 """Builds the render input of a v1 Template: the part shared by all namespaces of an instance, and the part for one namespace."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
 
 from apis.intent import Instance
 from apis.kind import find
@@ -9,6 +8,7 @@ from apis.meta import Manifest, Ref
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.stakater.template import Helm, Resources, Template
+from apis.values import value_class
 from manager.render.documents import ChartTexts
 from policy.stakater.parameters import resolve_values, unset
 from policy.stakater.tenants import tenant_of
@@ -18,7 +18,7 @@ from policy.tenancy import Tenancy, Unit
 REPOSITORY = "chart.repository"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Chosen:
     """A Template and an instance's parameter values. All namespaces share them, so they are sent to a worker only once."""
 
@@ -39,7 +39,7 @@ class Chosen:
         return f"Template {self.name}, resources.{field}"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RenderRequest:
     """The input for rendering a Template in one namespace."""
 

@@ -1,15 +1,14 @@
 """Reads and watches the Secrets and ConfigMaps that a v1 Template refers to, once per reconcile and as the ServiceAccount."""
 
-from dataclasses import dataclass
-
 from apis.meta import Manifest
 from apis.problems import Blocked, Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.reconcile.rendering.sources import Inputs, Source
 from manager.stakater.errors import with_reason
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class SourceObjects:
     """Reads the sources of one instance. It never reads from `reserved` namespaces, even if the ServiceAccount may."""
 

@@ -1,7 +1,7 @@
 """Renders a v2 Template with resolved parameters into documents, from a Go template or a Helm chart."""
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from datetime import datetime
 from functools import partial
 from typing import Any
@@ -9,6 +9,7 @@ from typing import Any
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.stakater.v2template import Helm, TemplateSpec
+from apis.values import value_class
 from manager.render.documents import Document, GoJob
 from manager.render.helm.chart import ChartRef
 from manager.render.helm.charts import Charts
@@ -32,7 +33,7 @@ MOST = 500
 GOTEMPLATE, VALUES = "gotemplate", "helm.valuesTemplate"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class TemplateData:
     """The data for templates: the parameter values and the instance. `withheld` has the strings that came from Secrets."""
 
@@ -51,7 +52,7 @@ class TemplateData:
         return GoJob(name, text, data, missing_error=self.missing_error, secret=self.secret)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Engines:
     """The tools for rendering: the worker processes, helm if it is available, and the reader of credentials."""
 

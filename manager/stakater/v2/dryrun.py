@@ -2,11 +2,11 @@
 
 import asyncio
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass
 
 from apis.meta import Key
 from apis.problems import Blocked, Gone, Problem, Stale
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.reconcile.applying.denials import Denials
 from manager.reconcile.applying.ssa import dry_run as ask
 from manager.reconcile.context import ReconcileContext, Wait
@@ -20,7 +20,7 @@ WAITS = frozenset({Reason.FOREIGN, Reason.PROTECTED, Reason.TAKEN_OVER})
 """Conflicts that end when the object changes. Copyhold's regular watches do not report that change."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class DryRunVerdict:
     """The result of a dry run. `refused` has the problems that prevent the apply.
 

@@ -2,13 +2,13 @@
 
 import asyncio
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 
 from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.problems import Blocked, Gone, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
+from apis.values import value_class
 from manager.kube.interfaces import Actor, Cluster, Resource
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.planning.live import current_resource, resource_of
@@ -22,7 +22,7 @@ from policy.stakater.outputs import MAX_VISITS, Extracted, context_of, extract, 
 from policy.stakater.v2labels import INSTANCE_UID
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class OutputValues:
     """The values of the outputs. `failures` is None if the Template has no outputs. `problems` are read errors to retry."""
 

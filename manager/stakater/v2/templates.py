@@ -3,13 +3,13 @@
 A Template is validated once for each generation, and again while its chart repository does not respond.
 """
 
-from dataclasses import dataclass
 from datetime import datetime
 
 import structlog
 
 from apis.meta import Key, Manifest
 from apis.stakater.v2template import KIND
+from apis.values import value_class
 from manager.stakater.finalizers import desired_finalizers, write
 from manager.stakater.library import TemplateLoop, unenforced
 from manager.stakater.v2.check import check_template
@@ -23,7 +23,7 @@ REVALIDATE_DELAY = 60.0
 """Seconds until a Template with an unreachable chart is validated again. No event reports that a repository is back."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _CachedVerdict:
     """The verdict for one generation of a Template, and its time."""
 

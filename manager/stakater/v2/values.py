@@ -2,13 +2,14 @@
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Any, Final, Self
 
 from apis.intent import Identity, KeyRef, ObjectRef, ParameterValue
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
+from apis.values import value_class
 from manager.kube.interfaces import Resource
 from manager.kube.resources import NAMESPACES, SERVICE_ACCOUNTS
 from manager.reconcile.rendering.sources import Inputs, Source
@@ -32,7 +33,7 @@ SECRETS: Final = ("", "Secret")  # group and kind
 ACCOUNT_FIELD: Final = "spec.serviceAccountRef"
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ValueReader:
     """Reads for the instance in namespace `home`. It never reads a Secret of a `reserved` namespace."""
 

@@ -5,9 +5,10 @@ The caller supplies the decisions. It binds `Authorizer(check)` to the variable 
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import ClassVar, Final
 
+from apis.values import value_class
 from policy.cel.budget import Budget
 from policy.cel.error import CelError
 from policy.cel.ext.formats import CHECKS
@@ -25,7 +26,7 @@ COST: Final = 350_000
 """The cost of one check. As in Kubernetes it is high, because a check may call a webhook."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Attributes:
     """An authorization request: a verb on a path, or on a resource if there is no path.
 
@@ -52,7 +53,7 @@ Check = Callable[[Attributes], tuple[bool, str]]
 """Returns whether the request is allowed, and the reason. Raises NoDecision."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Authorizer(Opaque):
     """The function that makes decisions, and the ServiceAccount to check (None for the requesting user)."""
 
@@ -62,7 +63,7 @@ class Authorizer(Opaque):
     account: tuple[str, str] | None = None
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PathCheck(Opaque):
     """A check of a non-resource path."""
 
@@ -72,7 +73,7 @@ class PathCheck(Opaque):
     path: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class GroupCheck(Opaque):
     """A check of an API group, before the resource is named."""
 
@@ -82,7 +83,7 @@ class GroupCheck(Opaque):
     group: str
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ResourceCheck(Opaque):
     """A check of a resource, before the verb is named."""
 
@@ -92,7 +93,7 @@ class ResourceCheck(Opaque):
     asked: Attributes
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CheckResult(Opaque):
     """The result of a check. `error` is set only if no decision could be made."""
 

@@ -1,9 +1,9 @@
 """The Kubernetes `cidr()` library. As in Go's `netip.Prefix`, host bits are kept until `masked()` is called."""
 
 import ipaddress
-from dataclasses import dataclass
 from typing import ClassVar
 
+from apis.values import value_class
 from policy.cel.error import CelError
 from policy.cel.ext import ip as addresses
 from policy.cel.ext.ip import IP, Address
@@ -14,7 +14,7 @@ from policy.cel.values import Opaque
 TYPE = opaque("net.CIDR")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class CIDR(Opaque):
     """An IP address and a prefix length."""
 

@@ -3,10 +3,10 @@
 import re
 from calendar import monthrange
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
 from types import MappingProxyType
 from typing import ClassVar, Final
 
+from apis.values import value_class
 from policy.cel.budget import Budget
 from policy.cel.ext import url
 from policy.cel.library import Function, Library, globally, member
@@ -125,7 +125,7 @@ CHECKS: Final[Mapping[str, Check]] = MappingProxyType(
 """The check of each format, by name. A check returns the problems that it finds."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Format(Opaque):
     """A named format as a CEL value."""
 

@@ -1,9 +1,9 @@
 """The Kubernetes `ip()` library. Addresses are parsed as strictly as by Go's `netip`: no zones and no IPv4-mapped IPv6."""
 
 import ipaddress
-from dataclasses import dataclass
 from typing import ClassVar
 
+from apis.values import value_class
 from policy.cel.error import CelError
 from policy.cel.library import Function, Library, globally, member
 from policy.cel.types import BOOL, INT, STRING, Type, opaque
@@ -19,7 +19,7 @@ _LOCAL_MULTICAST = ipaddress.IPv4Network("224.0.0.0/24")
 _LOCAL_UNICAST = ipaddress.IPv6Network("fe80::/10")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class IP(Opaque):
     """An IP address as a CEL value."""
 

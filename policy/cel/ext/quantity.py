@@ -1,8 +1,8 @@
 """The Kubernetes `quantity()` library: exact numbers with a suffix, built on `policy.kube.quantity`."""
 
-from dataclasses import dataclass
 from typing import ClassVar
 
+from apis.values import value_class
 from policy.cel.budget import Budget
 from policy.cel.error import CelError
 from policy.cel.library import Function, Library, globally, member
@@ -13,7 +13,7 @@ from policy.kube import quantity as exact
 TYPE = opaque("kubernetes.Quantity")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class QuantityValue(Opaque):
     """A quantity as a CEL value. Quantities are compared by their numeric value."""
 

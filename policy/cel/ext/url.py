@@ -1,10 +1,10 @@
 """The Kubernetes `url()` library, which parses absolute URLs and absolute paths."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from types import MappingProxyType
 from typing import ClassVar, Final
 
+from apis.values import value_class
 from policy.cel.budget import Budget
 from policy.cel.error import CelError
 from policy.cel.library import Function, Library, globally, member
@@ -18,7 +18,7 @@ PARAMETER: Final = 40  # units for each query parameter
 ESCAPE: Final = 8  # units for each percent escape
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class URL(Opaque):
     """A parsed URL. Two URLs are equal if their normalized texts are equal."""
 

@@ -2,12 +2,12 @@
 
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
 
 from apis.intent import Identity
 from apis.problems import Forbidden, Problem
 from apis.reasons import Reason
 from apis.suggest import did_you_mean
+from apis.values import value_class
 from policy.kube.conditions import cut
 from policy.plan.messages.failures import some
 
@@ -35,7 +35,7 @@ def see_rbac(argument: str) -> str:
     return f"; `copyhold rbac {argument}` prints the manifests for that" if argument else ""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Denial:
     """A request that RBAC denied to a ServiceAccount."""
 

@@ -1,7 +1,7 @@
 """Explains why a parent without errors has fewer targets or checks than its author may expect, and says what to do."""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from itertools import chain
 from typing import NamedTuple
 
@@ -9,6 +9,7 @@ from apis.intent import Family, Group, Intent, Query, ScopeKind
 from apis.meta import TENANT_LABEL, Manifest, Ref
 from apis.problems import Blocked
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.kube.conditions import cut
 from policy.record_index import RecordIndex
 from policy.ssa.ownership import DATA_FIELDS
@@ -40,7 +41,7 @@ BUILT_IN = frozenset({"kube-system", "kube-public", "kube-node-lease"})
 """The reserved namespaces that every cluster has."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class ScopeHints:
     """Hints about the namespaces that the scope and the namespace filters of a parent do not select."""
 

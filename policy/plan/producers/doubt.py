@@ -5,11 +5,11 @@ data and configuration stay for any unit or item, and access only for its record
 """
 
 from collections.abc import Collection, Set
-from dataclasses import dataclass
 
 from apis.intent import Intent, ScopeKind
 from apis.parts import is_several, is_single, item_key
 from apis.record import Record
+from apis.values import value_class
 from policy.kube.contents import Stake, has_data, stake_of
 from policy.plan.producers.departure import present_units
 from policy.plan.producers.failed_items import FailedItems
@@ -24,7 +24,7 @@ from policy.plan.producers.recorded import (
 from policy.tenancy import Tenancy
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Failures:
     """The units and items that have failed in one rendering."""
 

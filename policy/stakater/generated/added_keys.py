@@ -1,12 +1,12 @@
 """Protects the key of another client in an applied Secret, when a new rendering generates a key of that name."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from apis.meta import Key, Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.ssa.masking import is_secret
 from policy.ssa.ownership import entry_of, extract
 from policy.ssa.paths import FieldPath
@@ -16,7 +16,7 @@ from policy.stakater.generated.fields import Objects, RenderedObject, changed_pa
 from policy.stakater.generated.values import Path, decoded
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class AddedKeys:
     """Compares the rendering of `rule` with the `stored` objects, and with the `live` ones."""
 

@@ -9,9 +9,10 @@
 """
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from enum import Enum, auto
 
+from apis.values import value_class
 from policy.ssa.paths import FieldPath
 from policy.stakater.generated.fields import (
     GeneratedField,
@@ -58,7 +59,7 @@ def is_edited(stored: Basis, basis: Basis) -> bool:
     return replace(basis, context=stored.context, capabilities=stored.capabilities) != stored
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class KeptFields:
     """The generated fields that an edit must keep without `lookup`: all of them, or those in `sync.ignoreFields`."""
 

@@ -1,7 +1,6 @@
 """Decides what a rendering takes from the live objects: what `lookup` sees of them, and when their values win."""
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 from datetime import datetime
 
 from apis.kind import Parent
@@ -10,6 +9,7 @@ from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import INSTANCE_REF
+from apis.values import value_class
 from policy.kube.velero import RESTORE_LABEL
 from policy.plan.ownership.restored_instances import earlier_instance
 from policy.ssa.masking import is_secret
@@ -66,7 +66,7 @@ def restore_of(live: Manifest) -> str:
     return text_at(live, "metadata", "labels", RESTORE_LABEL)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class LiveValues:
     """Decides for one namespace whether the values of a live object replace the rendered ones. If not, they are drift."""
 

@@ -6,13 +6,14 @@ URL and certificate that depends on it.
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from itertools import islice
 from typing import Any, NamedTuple
 
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.ssa.masking import is_secret
 from policy.stakater.generated.texts import Substitution, generated_words, split, with_earlier_words
 from policy.stakater.generated.values import Path, decoded, differences, values_at, with_values
@@ -36,7 +37,7 @@ class GeneratedField(NamedTuple):
     doubtful: bool = False  # it may not match the template or the other kept values
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class RenderedObject:
     """A manifest, its place in the template, and its generated fields."""
 

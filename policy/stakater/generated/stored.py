@@ -2,7 +2,7 @@
 
 import zlib
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Any
 
 import orjson
@@ -10,6 +10,7 @@ import orjson
 from apis.meta import Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.kube.capabilities import Capabilities, ServedKind
 from policy.kube.contents import CRD
 from policy.stakater.generated.fields import GeneratedField, Objects, RenderedObject
@@ -18,7 +19,7 @@ MAX_BYTES = 1_000_000
 """The size of an encoded rendering that still fits into a Secret."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Basis:
     """Everything that a rendering depends on, except for random values and `lookup`."""
 
@@ -31,7 +32,7 @@ class Basis:
     capabilities: Capabilities | None = None  # None for a Go template, and for a chart that is rendered without the cluster
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class StoredRendering:
     """A rendering, and the generated objects of the one before the last edit, so that the edit can be reverted."""
 

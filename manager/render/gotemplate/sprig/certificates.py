@@ -3,10 +3,10 @@
 import ipaddress
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
 from datetime import UTC, timedelta
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
+from apis.values import value_class
 from manager.render.gotemplate.errors import CallError
 from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
 from manager.render.gotemplate.sprig import keys
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from cryptography import x509
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Certificate(JsonObject):
     """A certificate and its private key, both as PEM. Sprig's functions accept and return this type."""
 
@@ -41,7 +41,7 @@ class Certificate(JsonObject):
         return dict(self.fields())
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Signer:
     """A CA certificate and its key."""
 
@@ -49,7 +49,7 @@ class _Signer:
     key: keys.Key
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Request:
     """The requested contents of a certificate."""
 

@@ -2,8 +2,8 @@
 
 import re
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 
+from apis.values import value_class
 from manager.render.gotemplate.sprig.moments import MONTHS, WEEKDAYS, Moment
 
 _PIECE = re.compile(
@@ -12,7 +12,7 @@ _PIECE = re.compile(
 )
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Piece:
     """Literal text and the layout element after it. The last piece has no element."""
 

@@ -1,9 +1,10 @@
 """The data and calendar arithmetic behind Go's `time.Time`: any year, nanoseconds, and a zone with its abbreviation."""
 
-from dataclasses import dataclass
 from datetime import UTC, datetime
 from functools import lru_cache
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
+
+from apis.values import value_class
 
 DAY = 86_400
 MONTHS = (
@@ -15,7 +16,7 @@ _BEGINNING = 9_223_372_028_741_760_000  # seconds from the start of Go's calenda
 _EARLIEST, _LATEST = -62_135_596_800, 253_402_300_799  # the range of Python's datetime, in Unix seconds
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Civil:
     """A calendar date."""
 
@@ -24,7 +25,7 @@ class Civil:
     day: int
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Moment:
     """A point in time: seconds since 1970 in UTC and nanoseconds, shown `offset` seconds east of UTC."""
 

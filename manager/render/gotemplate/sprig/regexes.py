@@ -2,10 +2,10 @@
 
 import re
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any, Final
 
+from apis.values import value_class
 from manager.render.gotemplate.bounds import LONGEST, ExecutionBudget
 from manager.render.gotemplate.errors import CallError
 from manager.render.gotemplate.function import Functions, TemplateFunction
@@ -24,7 +24,7 @@ _REFERENCE: Final = re.compile(r"\$(?:\$|\{(\w+)\}|(\w+))?")
 _SPECIAL: Final = frozenset(r"\.+*?()|[]{}^$")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Pattern:
     """A pattern and its compiled `re2` program."""
 

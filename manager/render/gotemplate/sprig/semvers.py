@@ -1,9 +1,9 @@
 """The `semver` and `semverCompare` functions, and the version value that templates see."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any, ClassVar, Final
 
+from apis.values import value_class
 from manager.render import versions
 from manager.render.gotemplate.bounds import ExecutionBudget
 from manager.render.gotemplate.errors import CallError, Exceeded
@@ -18,7 +18,7 @@ _POINTER: Final = "*semver.Version"
 _READ: Final = 16  # steps for parsing a short version, or one character of a constraint
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Changed(JsonObject):
     """A `semver.Version` value, as returned by methods such as `IncMajor`."""
 
@@ -35,7 +35,7 @@ class Changed(JsonObject):
         return str(self.version)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class SemVer(Changed):
     """A `*semver.Version`."""
 

@@ -1,10 +1,10 @@
 """Go's `time.Time` and the types that its methods return: months, weekdays and durations."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any, ClassVar, Final
 
 from apis import go_duration
+from apis.values import value_class
 from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
 from manager.render.gotemplate.sprig import layouts
 from manager.render.gotemplate.sprig.moments import MONTHS, WEEKDAYS, ZERO, Moment
@@ -53,7 +53,7 @@ class GoDuration(NamedInt):
         return go_duration.written(self)
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Time(JsonObject):
     """A `time.Time`."""
 

@@ -2,11 +2,11 @@
 
 import json
 from collections.abc import Sequence
-from dataclasses import dataclass
 from typing import Any
 
 import yaml
 
+from apis.values import value_class
 from manager.render.helm.pull.errors import Unreachable
 
 FIELDS = frozenset({"entries", "name", "version", "type", "urls", "digest"})
@@ -16,7 +16,7 @@ NULLS = frozenset({"", "~", "null", "Null", "NULL"})
 TYPES = (None, "", "application", "library")
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class IndexEntry:
     """One version of a chart, and where its archive is. `digest` is SHA-256 in hex, or empty."""
 

@@ -1,12 +1,14 @@
 """The request, limits and result of a chart pull. The pull process imports this module, so it imports no controller code."""
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Final
+
+from apis.values import value_class
 
 MIB: Final = 1 << 20
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PullLimits:
     """The limits of one pull. Sizes are in bytes, times in seconds."""
 
@@ -22,7 +24,7 @@ class PullLimits:
     redirects: int = 5
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class PullJob:
     """One pull.
 
@@ -43,7 +45,7 @@ class PullJob:
     allow_digest_mismatch: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class Pulled:
     """The result of a pull. `remote_schema` is set if the chart's values schema has an external reference."""
 

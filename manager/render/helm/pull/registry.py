@@ -5,11 +5,11 @@ import re
 from base64 import b64decode
 from binascii import Error as NotBase64
 from collections.abc import Mapping
-from dataclasses import dataclass
 from hashlib import sha256
 from typing import Any, Final
 from urllib.parse import urlencode
 
+from apis.values import value_class
 from manager.render.helm.pull.errors import InvalidChart, Unreachable
 from manager.render.helm.pull.job import PullJob
 from manager.render.helm.pull.versions import choose
@@ -72,7 +72,7 @@ class _NotFound(Unreachable):
     """The registry answers with 404."""
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class _Reference:
     host: str  # with its port
     repository: str

@@ -8,13 +8,14 @@ import socket
 import ssl
 from base64 import b64encode
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import cache
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from ipaddress import ip_address, ip_network
 from typing import Final, TypeAlias
 from urllib.parse import SplitResult, quote, urljoin, urlsplit
 
+from apis.values import value_class
 from manager.render.helm.pull.errors import InvalidChart, Unreachable
 from manager.render.helm.pull.job import PullLimits
 from manager.transport.agent import USER_AGENT
@@ -31,7 +32,7 @@ NO_URL: Final = "the URL of the repository, or one that it names, is invalid"
 Origin: TypeAlias = tuple[str, str, int]
 
 
-@dataclass(frozen=True, slots=True)
+@value_class
 class HttpAnswer:
     """A complete HTTP response. Header names are in lower case."""
 
