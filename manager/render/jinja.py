@@ -9,7 +9,7 @@ import functools
 import operator
 import re
 from collections import OrderedDict
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, MutableMapping
 from types import TracebackType
 from typing import Any
 
@@ -81,6 +81,10 @@ class ValueEnvironment(ImmutableSandboxedEnvironment):
     def lexer(self) -> ScriptLexer:
         """The lexer that keeps shell syntax and carriage returns."""
         return ScriptLexer(self)
+
+    def make_globals(self, d: MutableMapping[str, Any] | None) -> MutableMapping[str, Any]:
+        """A plain dict. Each evaluation copies the keys, which is slow for the usual ChainMap."""
+        return {**self.globals, **(d or {})}
 
     def getattr(self, obj: Any, attribute: str) -> Any:
         """Evaluate `a.b`. A key of a map is read directly, unless it has the name of a dict method."""
