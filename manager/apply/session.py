@@ -38,7 +38,7 @@ class Session:
         """The planner for the cluster with these files. Namespaced parents need no cluster-wide permission."""
         files = files or Folder()
         homes = {parent.namespace for parent in parents}
-        reader = UserView(Overlay(self.cluster, files), () if "" in homes else homes)
+        reader = UserView(Overlay(self.cluster, files, self.planner.listed), () if "" in homes else homes)
         return replace(self.planner, reader=reader, schemas=Schemas(self.cluster.get_raw, fallback=Schemas(openapi(files))))
 
     async def read(self, parent: Parent) -> Parent | None:

@@ -355,5 +355,12 @@ def in_loop(work: Coroutine[Any, Any, T]) -> T:
 
     import uvloop
 
+    # Python 3.11 formats the result of the main task twice when it restores the handler of SIGINT. A plan can be large.
+    results: list[T] = []
+
+    async def keep_result() -> None:
+        results.append(await work)
+
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        return runner.run(work)
+        runner.run(keep_result())
+    return results[0]

@@ -183,6 +183,7 @@ async def _planner(
 ) -> Planner:
     from manager.dryrun.deletions import Deletions, without_objects
     from manager.dryrun.folder import Folder, openapi
+    from manager.dryrun.listed_targets import ListedTargets
     from manager.dryrun.overlay import Overlay
     from manager.dryrun.partial_change import GivenObjects
     from manager.dryrun.preview import DryRun, OfflinePreview, Previewer, no_preview
@@ -198,14 +199,15 @@ async def _planner(
     now = datetime.now(UTC)
     reader: ClusterReader
     preview: Previewer
-    capabilities = renderings = None
+    capabilities = renderings = listed = None
     if cluster is None:
         reader, schemas = folder, Schemas(openapi(folder))
         preview = no_preview if view.render_only else OfflinePreview(folder)
         preview = Validating(folder, preview) if view.validate else preview
     else:
-        reader, schemas = Overlay(cluster, folder), Schemas(cluster.get_raw, fallback=Schemas(openapi(folder)))
-        preview = no_preview if view.render_only else DryRun(cluster, confirms_data=view.confirm_data_deletion)
+        listed = ListedTargets(cluster)
+        reader, schemas = Overlay(cluster, folder, listed), Schemas(cluster.get_raw, fallback=Schemas(openapi(folder)))
+        preview = no_preview if view.render_only else DryRun(cluster, confirms_data=view.confirm_data_deletion, listed=listed)
         capabilities = CapabilityReader(cluster)
         renderings = RenderingStore(cluster, view.accounts.manager_namespace)
         if found:
@@ -231,7 +233,8 @@ async def _planner(
         max_tenant_targets=view.max_tenant_targets,
         families=view.families,
         platform=chosen_preset(view.platform),
-        given=None if cluster is None else GivenObjects(keys, Overlay(cluster, Folder())),
+        given=None if cluster is None else GivenObjects(keys, Overlay(cluster, Folder(), listed)),
+        listed=listed,
     )
 
 

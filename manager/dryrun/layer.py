@@ -1,5 +1,6 @@
 """The base class of the readers that change the answers of another `ClusterReader`."""
 
+from apis.meta import Manifest
 from manager.kube.interfaces import ClusterReader, Resource
 
 
@@ -24,3 +25,8 @@ class Layer:
     def doubt(self) -> None:
         """Mark the discovery cache as outdated."""
         self._below.doubt()
+
+
+def only_metadata(manifest: Manifest) -> Manifest:
+    """An object as a read with `metadata=True` returns it."""
+    return {name: manifest[name] for name in ("apiVersion", "kind", "metadata")}

@@ -10,7 +10,8 @@ from apis.reasons import Reason
 from manager.apimachinery.kinds.reading import Undecodable
 from manager.dryrun.defaults import Defaulter, defaulter
 from manager.dryrun.folder import VERSION, Folder, selected_name, selector_of
-from manager.dryrun.layer import Layer
+from manager.dryrun.layer import Layer, only_metadata
+from manager.dryrun.listed_targets import ListedTargets
 from manager.dryrun.object_names import key_of
 from manager.dryrun.preview import no_preview
 from manager.dryrun.user_reads import UserReads
@@ -23,8 +24,8 @@ from policy.tenancy import labels_of
 class Overlay(Layer):
     """Reads from `below` with the user's permissions, and applies the objects of `above` to the results."""
 
-    def __init__(self, below: ClusterReader, above: Folder) -> None:
-        super().__init__(UserReads(below))
+    def __init__(self, below: ClusterReader, above: Folder, listed: ListedTargets | None = None) -> None:
+        super().__init__(UserReads(listed or below))
         self._server = below
         self._above = above
         self._defaulters: dict[tuple[str, str], Defaulter] = {}
@@ -67,7 +68,7 @@ class Overlay(Layer):
         if wanted is None:
             return live
         applied = await self._applied(resource, live, wanted)
-        return _only_metadata(applied) if metadata else applied
+        return only_metadata(applied) if metadata else applied
 
     async def list(
         self,
@@ -97,7 +98,7 @@ class Overlay(Layer):
             if name in ("", key.name):
                 found[key] = await self._applied(resource, found.get(key), wanted)
         items = (item for _, item in sorted(found.items()) if selector.matches(labels_of(item)))
-        return Listing([_only_metadata(item) if metadata else item for item in items], listing.resource_version)
+        return Listing([only_metadata(item) if metadata else item for item in items], listing.resource_version)
 
     def _in_files(self, resource: Resource) -> dict[Key, Manifest]:
         """The objects of a kind, by their keys on the server. The files alone may not tell whether the kind is namespaced."""
@@ -153,7 +154,3 @@ def apply_file(live: Manifest | None, wanted: Manifest, default: Defaulter = dic
     if "generation" in metadata:
         metadata["generation"] += 1
     return after | {"metadata": metadata}
-
-
-def _only_metadata(manifest: Manifest) -> Manifest:
-    return {name: manifest[name] for name in ("apiVersion", "kind", "metadata")}

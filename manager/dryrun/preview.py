@@ -25,6 +25,7 @@ from apis.intent import Identity
 from apis.meta import Manifest
 from apis.problems import Blocked, Conflict, Forbidden, Gone, ImpersonationDenied, Problem, Rejected
 from apis.values import value_class
+from manager.dryrun.listed_targets import ListedTargets
 from manager.kube.interfaces import Actor, Cluster, Resource
 from manager.kube.permissions import is_allowed_for
 from manager.reconcile.applying.denials import Denials
@@ -115,7 +116,8 @@ async def no_preview(decision: Decision, owner: Owner) -> Preview:
 class DryRun:
     """Previews with a server-side dry run, as the parent's ServiceAccount."""
 
-    def __init__(self, cluster: Cluster, *, confirms_data: bool = False) -> None:
+    def __init__(self, cluster: Cluster, *, confirms_data: bool = False, listed: ListedTargets | None = None) -> None:
+        self._listed = listed
         self._confirms_data = confirms_data
         self._cluster = cluster
         self._denials = Denials()
@@ -164,11 +166,17 @@ class DryRun:
             self._may_review = False
             return True
 
+    async def _read(self, resource: Resource, decision: Decision, owner: Owner) -> Manifest | None:
+        """If the controller must read the object too, the ServiceAccount's own read shows a missing permission."""
+        key = decision.key
+        needs_get = looks(decision) or may_inherit(decision, owner) or concerns_exception(decision, owner)
+        listed = self._listed.find(resource, key.namespace, key.name) if self._listed and not needs_get else None
+        return listed or await self._cluster.get(resource, key.namespace, key.name, actor=actor_for(owner))
+
     async def _apply(self, decision: Decision, owner: Owner) -> Preview:
         desired = decision.item.desired
         assert desired is not None  # noqa: S101 - only desired targets are applied
-        resource, key, actor = resource_of(desired), decision.key, actor_for(owner)
-        before = await self._cluster.get(resource, key.namespace, key.name, actor=actor) if decision.item.live else None
+        before = await self._read(resource_of(desired), decision, owner) if decision.item.live else None
         if decision.item.live and before is None:  # it is only in the files
             return Preview()
         if before is not None and (decision.former or decision.remark or as_sole_owner(decision, owner, before) != before):

@@ -1,6 +1,7 @@
 """Builds the plan of one parent, in the order of the reconciler's steps."""
 
 from collections.abc import Callable
+from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
 
@@ -71,7 +72,8 @@ class ParentPlan:
 
         plan_ctx = plan_context(acting(planner, parent, records), foresight.cache, foresight.inventories, self._notes.append)
         try:
-            report = await self._uncordoned(await Prediction.of(foresight.context(plan_ctx), parent, records, planner.now))
+            async with planner.listed.of(parent.uid, records.values()) if planner.listed else nullcontext():
+                report = await self._uncordoned(await Prediction.of(foresight.context(plan_ctx), parent, records, planner.now))
         except Problem as problem:
             report = self._blocked(problem)
         report = replace(report, data=frozenset(key for key, record in records.items() if has_data(record) and not record.gone))

@@ -12,6 +12,7 @@ from apis.values import value_class
 from manager.controller.cache import Cache
 from manager.controller.inventories import Inventories
 from manager.controller.target_limit import TargetLimit
+from manager.dryrun.listed_targets import ListedTargets
 from manager.dryrun.partial_change import GivenObjects
 from manager.dryrun.preview import DryRun, Previewer, no_preview
 from manager.inspect.plan_report import Omission
@@ -51,6 +52,7 @@ class Planner:
     families: frozenset[Family] | None = None  # the enabled API groups, if they are known
     given: GivenObjects | None = None  # only with a cluster
     platform: Preset = NO_PRESET
+    listed: ListedTargets | None = None  # the reader and the previewer use it
 
     @property
     def only_renders(self) -> bool:

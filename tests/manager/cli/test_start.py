@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from manager.cli.common import in_loop
 from manager.inspect.target_previews import progress_bar
 
 ROOT = Path(__file__).parents[3]
@@ -27,3 +28,18 @@ def test_a_command_imports_no_large_module_that_it_does_not_use(command, code):
 )
 def test_the_progress_bar(done, total, text):
     assert progress_bar(done, total) == text
+
+
+def test_the_result_of_a_command_is_not_formatted():
+    formatted = []
+
+    class Plan:
+        def __repr__(self):
+            formatted.append(self)
+            return "plan"
+
+    async def work():
+        return Plan()
+
+    assert isinstance(in_loop(work()), Plan)
+    assert not formatted
