@@ -17,6 +17,9 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.rule import Ruled
 
+REVIEW = "review"
+"""The RBAC verb on a ResourcePermitTemplate that allows any transition of its permits."""
+
 TRANSITION = f"{GROUP}/transition"
 """The annotation that requests a transition, for users who may not write the status (`policy.permits.annotation`)."""
 

@@ -2,12 +2,15 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
 from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from manager.controller.cache import Cache
-from manager.reconcile.state import ParentState
 from policy.plan.order import Plan
 from policy.plan.writing.target_limit import admitted, new_targets, within_limit
+
+if TYPE_CHECKING:  # `copyhold rbac` needs no reconciler
+    from manager.reconcile.state import ParentState
 
 
 @dataclass(slots=True)
@@ -15,7 +18,7 @@ class TargetLimit:
     """The limit for all Tenants."""
 
     cache: Cache
-    states: Mapping[str, ParentState]
+    states: Mapping[str, "ParentState"]
     most: int
     _reserved: dict[str, int] = field(default_factory=dict)  # the targets of each running reconcile, with the unrecorded ones
 

@@ -23,8 +23,15 @@ from manager.inspect.unknown_fields import unknown_fields, unknown_template_fiel
 from manager.inspect.waits import waiting, while_cordoned
 from manager.inspect.withheld_changes import with_withheld_changes
 from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.planner import Proposal, budgeted, check_templates, plan_units, propose_nothing, propose_outside
-from manager.reconcile.reconciler import check_parent
+from manager.reconcile.planning.planner import (
+    Proposal,
+    budgeted,
+    check_parent,
+    check_templates,
+    plan_units,
+    propose_nothing,
+    propose_outside,
+)
 from manager.reconcile.rendering.sources import Reads, Source
 from manager.reconcile.rollouts.survey import Survey
 from manager.reconcile.state import pruned_of

@@ -1,6 +1,5 @@
 """The standard reconciler: checks a parent, runs the loop of steps, and reports how it has ended."""
 
-from collections.abc import Callable
 from functools import partial
 
 from apis.intent import Intent
@@ -13,8 +12,8 @@ from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.hooks import NATIVE, Hooks
 from manager.reconcile.interruption import Interruption
 from manager.reconcile.loop import Loop
-from manager.reconcile.planning.plan_context import Dependencies, PlanContext, PlanRequest
-from manager.reconcile.planning.planner import check_templates, propose_outside
+from manager.reconcile.planning.plan_context import PlanRequest
+from manager.reconcile.planning.planner import check_parent, check_templates, propose_outside
 from manager.reconcile.pruning.finalize import finalize
 from manager.reconcile.pruning.outlook import look_ahead, prune_people, report_cordoned_access, revoke_ahead, revoking_if_slow
 from manager.reconcile.pruning.prune import poll_removals, prune, record_choices, remaining_bindings
@@ -24,13 +23,11 @@ from manager.reconcile.rollouts.waves import Waves
 from manager.reconcile.selection import requested_units
 from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.steps import Steps
-from policy.account import account
 from policy.agenda.interruption import is_deleted
 from policy.agenda.results import Failed, ParentBlocked, Units
 from policy.agenda.state import Extent
 from policy.agenda.steps import Report
 from policy.kube.contents import is_binding
-from policy.plan.dependencies import check_dependencies
 from policy.removal.budget import interrupted_removals
 from policy.removal.confirmations import confirmed_records
 from policy.removal.evidence import NO_APPLIES
@@ -146,13 +143,6 @@ async def _give_way(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> 
         await save_status(ctx, state, hooks, working=True)
     state.use_saved_parent()
     return Result({WHOLE: 0.0})
-
-
-def check_parent(plan_ctx: PlanContext, parent: Parent, intent: Intent, dependencies: Callable[[Parent], Dependencies]) -> None:
-    """Raise the first problem of the parent's ServiceAccount or dependencies. It blocks the whole parent."""
-    account(intent, parent.namespace, plan_ctx.accounts)
-    if intent.depends_on:
-        check_dependencies(parent.name, intent.depends_on, *dependencies(parent))
 
 
 async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> Intent:

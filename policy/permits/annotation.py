@@ -24,9 +24,6 @@ from policy.permits.status_patch import StatusPatch
 from policy.permits.trail import Sign, Verify, head
 from policy.permits.transition import Change
 
-REVIEW = "review"
-"""The RBAC verb on a ResourcePermitTemplate that allows any transition of its permits."""
-
 
 def value_of(permit: Manifest) -> str | None:
     """The value of the annotation."""

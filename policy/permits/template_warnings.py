@@ -2,12 +2,11 @@
 
 from collections.abc import Mapping, Sequence
 
-from apis.copyhold.resourcepermit import TemplateKind
+from apis.copyhold.resourcepermit import REVIEW, TemplateKind
 from apis.copyhold.subject import SubjectKind
 from apis.meta import GROUP, Manifest, text_at
 from apis.reasons import Reason
 from policy.kube import quantity
-from policy.permits.annotation import REVIEW
 from policy.permits.summary import joined
 
 SUMMARIES = {

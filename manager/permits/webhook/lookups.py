@@ -1,13 +1,13 @@
 """The permit webhook's reads from the API server, with the controller's permissions. No decision uses a cache."""
 
 from apis.copyhold import resourcepermit, resourcepermittemplate
+from apis.copyhold.resourcepermit import REVIEW
 from apis.meta import GROUP, Manifest
 from apis.values import value_class
 from manager.controller.cache import Cache
 from manager.kube.interfaces import Cluster
 from manager.permits.requester import access_review, by_another_authorizer, is_permitted
 from manager.permits.validation.template import KINDS
-from policy.permits.annotation import REVIEW
 from policy.permits.errors import Refused
 from policy.permits.requester import refusal
 

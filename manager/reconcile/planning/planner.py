@@ -17,7 +17,7 @@ from manager.reconcile.planning.detours import without_detours
 from manager.reconcile.planning.live import resource_of
 from manager.reconcile.planning.observe import observe_records, observe_targets
 from manager.reconcile.planning.peers import Peers
-from manager.reconcile.planning.plan_context import PlanContext, PlanRequest, UnitProblem, frozen_units
+from manager.reconcile.planning.plan_context import Dependencies, PlanContext, PlanRequest, UnitProblem, frozen_units
 from manager.reconcile.planning.predecessor import read_predecessor
 from manager.reconcile.planning.unresolved import unresolved_shared, with_sharers
 from manager.reconcile.planning.withheld import withheld_bindings
@@ -30,6 +30,7 @@ from policy.kube.contents import has_data
 from policy.plan.changes import numbered
 from policy.plan.decide import Decision, Item, Owner, decide
 from policy.plan.deletion import blocked_by
+from policy.plan.dependencies import check_dependencies
 from policy.plan.for_each.item_edits import ItemDigests, selection_digests, with_item_edits
 from policy.plan.gate import Open, gate
 from policy.plan.groups import CurrentGroups
@@ -251,6 +252,13 @@ def owner_of(parent: Parent, identity: Identity | None, accounts: Accounts | Non
         argument=parent.argument,
         literal_roles=literal_roles(parent),
     )
+
+
+def check_parent(plan_ctx: PlanContext, parent: Parent, intent: Intent, dependencies: Callable[[Parent], Dependencies]) -> None:
+    """Raise the first problem of the parent's ServiceAccount or dependencies. It blocks the whole parent."""
+    account(intent, parent.namespace, plan_ctx.accounts)
+    if intent.depends_on:
+        check_dependencies(parent.name, intent.depends_on, *dependencies(parent))
 
 
 async def check_templates(plan_ctx: PlanContext, parent: Parent, intent: Intent) -> None:
