@@ -15,14 +15,17 @@ from typing import Any
 import orjson
 
 from apis.meta import OVERRIDDEN_PREFIX, Manifest, Ref, text_at
-from policy.ssa.entries import PATCHER, entries_of, field_set, granted, part_of, revoked
+from policy.ssa.entries import PATCHER, entries_of, field_set, granted, is_own, part_of, revoked
 from policy.ssa.field_sets import Field, Fields, as_tree, fields_of
 from policy.ssa.ownership import Holding, entry_of, extract
 from policy.ssa.payload import annotated, identity_only
-from policy.ssa.writers import is_parent
+from policy.ssa.transfer import rendered
+from policy.ssa.writers import REPLICAS, is_parent
 
 Values = dict[tuple[str, Field], Any]
 """By the parent's UID or the client, and the field."""
+
+_NO_OWNER = "Update/"
 
 
 def is_client(writer: str) -> bool:
@@ -40,20 +43,28 @@ def client_values(found: Manifest, fields: Fields) -> Values:
     return values
 
 
+def scaled_value(found: Manifest, manifest: Manifest) -> Values:
+    """The replicas that a manifest takes from no owner. `scale` records none if the field had only its default before."""
+    unowned = rendered(REPLICAS, manifest) - fields_of(*entries_of(found))
+    return {(_NO_OWNER, field): value_at(found, field) for field in rendered(unowned, found)}
+
+
 def with_restored_owners(found: Manifest, permit: Holding) -> Manifest:
     """The object in which clients own their restored values again, so that their next apply can remove them.
 
     The restoring patch cannot do this itself: the API server assigns each changed field to the writer.
     """
-    entries = entries_of(found)
-    restored = fields_of(*(entry for entry in entries if entry.get("manager") == PATCHER))
-    returning = [(writer, field) for writer, field in recorded_values(found, [permit], restored) if is_client(writer)]
-    entries = reduce(revoked, (field for _, field in returning), entries)
-    for client, field in returning:
-        operation, _, manager = client.partition("/")
-        identity = {"manager": manager, "operation": operation, "apiVersion": found["apiVersion"]}
-        entries = granted(entries, identity, field_set([field]))
-    return found | {"metadata": found["metadata"] | {"managedFields": entries}}
+    own = [entry for entry in entries_of(found) if entry.get("manager") == PATCHER or is_own(entry, permit.manager)]
+    others = [entry for entry in entries_of(found) if entry not in own]
+    for (writer, field), value in recorded_values(found, [permit], fields_of(*own)).items():
+        if not is_client(writer) or value != value_at(found, field):
+            continue
+        own = revoked(own, field)
+        operation, _, manager = writer.partition("/")
+        if writer != _NO_OWNER and manager != PATCHER:
+            identity = {"manager": manager, "operation": operation, "apiVersion": found["apiVersion"]}
+            others = granted(others, identity, field_set([field]))
+    return found | {"metadata": found["metadata"] | {"managedFields": [*own, *others]}}
 
 
 def value_at(manifest: Manifest, field: Field) -> Any:

@@ -16,6 +16,7 @@ from policy.ssa.baseline_values import (
     owned_fields,
     recorded_values,
     restoring_apply,
+    scaled_value,
     value_at,
     with_record,
     with_restored_owners,
@@ -71,7 +72,8 @@ def _replaced_values(item: Item, desired: Desired, owner: Owner, found: Manifest
     changed = changed_fields(found, desired, fields)
     for parent in parents:
         values |= {(parent.parent, field): value_at(found, field) for field in changed & owned_fields(found, [parent])}
-    return values | client_values(found, changed - owned_fields(found, live.holdings))
+    values |= client_values(found, changed - owned_fields(found, live.holdings))
+    return values | scaled_value(found, desired.manifest)
 
 
 def _check_alone(item: Item, found: Manifest, fields: Fields) -> None:

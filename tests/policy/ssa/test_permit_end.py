@@ -36,7 +36,7 @@ def test_a_restored_field_returns_to_its_client(operation, subresource, after):
 
 def test_a_client_does_not_get_a_field_that_still_has_the_value_of_the_permit():
     values = client_values(deployment(entry("team", "Apply", REPLICAS)), REPLICAS)
-    found = with_record(deployment(entry(PERMIT.manager, "Apply", REPLICAS)), PERMIT.parent, values)
+    found = with_record(deployment(entry(PERMIT.manager, "Apply", REPLICAS)), PERMIT.parent, values) | {"spec": {"replicas": 9}}
     assert with_restored_owners(found, PERMIT) == found
 
 

@@ -263,3 +263,22 @@ def test_a_restored_value_is_removed_when_its_last_client_drops_it(permits):
         it.has(pods="10", secrets="5")
         it.stage.api.apply(quota(permits.home), manager=client).expect(200)
     it.has(pods="10")
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+@pytest.mark.parametrize("during", [2, 0])
+def test_replicas_from_a_scale_return_and_the_parent_can_set_them_later(permits, during):
+    def web(**spec):
+        return ref("apps/v1", "Deployment", "web", permits.home) | {"spec": spec}
+
+    pod = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web", "image": "web"}]}}
+    spec = {"selector": {"matchLabels": {"app": "web"}}, "template": pod}
+    it = Baseline(permits, protection="Fields")
+    it.render(web(**spec))
+    it.stage.ready(it.parent)
+    it.stage.api.merge_patch(web(), {"spec": {"replicas": 0}}, subresource="scale").expect(200)
+    expire(permits, given(permits, permits.global_template("scale", group(web(replicas=during), policy=FORCED), **TERMS)))
+    assert it.stage.read(web())["spec"]["replicas"] == 0
+    it.render(web(replicas=1, **spec))
+    it.stage.ready(it.parent)
