@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 from difflib import SequenceMatcher
+from functools import cache, partial
 
 _LONGEST = 100  # a longer word is not a typing error, and comparing it would be slow
 _SIMILAR = 0.75
@@ -28,7 +29,8 @@ def closest_kind(api_version: str, kind: str, served: Iterable[tuple[str, str]])
     It corrects case, plurals, typing errors, the API group and the version. A kind of an unknown group with a dot in its
     name is corrected only to a similar group, because its CRD is probably not installed yet.
     """
-    pairs = [pair for pair in served if _is_related(_group(api_version), _group(pair[0]))]
+    is_related = cache(partial(_is_related, _group(api_version)))  # a group has many kinds
+    pairs = [pair for pair in served if is_related(_group(pair[0]))]
     kinds = {name for _, name in pairs}
     singular = (kind, kind.removesuffix("s"), kind.removesuffix("es"), kind.removesuffix("ies") + "y")
     exact = next((name for form in singular for name in sorted(kinds) if _fold(name) == _fold(form)), None)
