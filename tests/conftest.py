@@ -24,6 +24,7 @@ from tests.support.embedded import EmbeddedServer
 from tests.support.logs import isolated
 from tests.support.names import fresh
 from tests.support.policies import family_policies, policies
+from tests.support.rendering import Forwarder
 from tests.support.required_programs import found
 from tests.support.servers import REAL
 from tests.support.tether import tie
@@ -130,6 +131,12 @@ def admin(server: Access) -> Iterator[Api]:
 def api(admin: Api) -> Api:
     """The administrator's client. A test may use it for anything that affects only its own objects."""
     return admin
+
+
+@pytest.fixture
+def shared_workers(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Commands in this process use the shared render workers. Starting a worker takes longer than most plans."""
+    monkeypatch.setattr("manager.render.pool.Dispatcher", Forwarder)
 
 
 @pytest.fixture

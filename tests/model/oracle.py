@@ -16,9 +16,9 @@ from manager.dryrun.preview import DryRun, changes
 from manager.embedded.patch.jsonpatch import merge_patch
 from manager.inspect.plan import Planner, plan
 from manager.render.coercion import Schemas
-from manager.render.pool import Renderer
 from policy.account import Accounts
 from policy.ssa.payload import SERVER_SET
+from tests.support.rendering import Shared
 from tests.support.stage import VERSION
 
 PARENTS = ("GlobalTenantResource", "TenantResource")
@@ -39,7 +39,7 @@ class Oracle:
         stage.stack.callback(lambda: self._run(stack.aclose()))
         self._cluster = self._run(stack.enter_async_context(connect(str(stage.access.kubeconfig(folder / "config")), None)))
         self._schemas = Schemas(self._cluster.get_raw)
-        self._renderer = Renderer()
+        self._renderer = Shared()
         stack.push_async_callback(self._renderer.close)
 
     @contextmanager

@@ -16,6 +16,11 @@ from tests.support.process import place as control_planes
 from tests.support.stage import Stage
 
 
+@pytest.fixture(autouse=True)
+def _commands_share_workers(shared_workers: None) -> None:
+    """The commands of a scenario render in the same workers as its controller."""
+
+
 @pytest.fixture
 def stage(api: Api, manager_access: Access, crds: tuple[Kind, ...], policies: tuple[Manifest, ...]) -> Iterator[Stage]:
     yield from stages.stage(api, manager_access)

@@ -33,6 +33,9 @@ class Shared(Renderer):
 class Forwarder(Dispatcher):
     """Passes each request to the shared workers."""
 
+    async def warm(self) -> None:
+        """The first request starts a shared worker."""
+
     async def ask(self, frame: bytes, needs: str) -> list[Any]:
         if self._closed:
             raise Unavailable("the renderer is closed")

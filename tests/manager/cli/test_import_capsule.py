@@ -12,6 +12,8 @@ from tests.support.capsule_permits import ADD_ON, GLOBAL, LOCAL, closed, permit_
 from tests.support.replications import import_capsule, printed, replication
 from tests.support.stage import VERSION, config_map
 
+pytestmark = pytest.mark.usefixtures("shared_workers")
+
 RAW = {"rawItems": [config_map("x")]}
 NATIVE = ("TenantResource", "ResourcePermit", "ResourcePermitTemplate")
 ACCOUNT = {"namespace": "platform", "name": "replicator"}

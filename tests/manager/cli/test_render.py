@@ -9,6 +9,8 @@ from click.testing import CliRunner, Result
 from manager.cli.commands import main
 from manager.render.text import documents
 
+pytestmark = pytest.mark.usefixtures("shared_workers")
+
 NAMESPACE = "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\n"
 PARENT = """apiVersion: copyhold.dev/v1alpha1
 kind: GlobalTenantResource

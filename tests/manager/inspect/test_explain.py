@@ -18,6 +18,8 @@ from tests.support.api import ref
 from tests.support.instances import single, spread, template
 from tests.support.stage import Stage, config_map, group
 
+pytestmark = pytest.mark.usefixtures("shared_workers")
+
 ACCOUNTS = ("--template-service-account", "platform/templates", "--template-v2-service-account", "platform/templates")
 SPACE = ref("v1", "Namespace", "build")
 

@@ -30,6 +30,8 @@ from tests.support.api import ref
 from tests.support.build import ME, OWNER, applied, entry, item, live, parent, record, stored, want
 from tests.support.stage import Stage, config_map, group
 
+pytestmark = pytest.mark.usefixtures("shared_workers")
+
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 API = f"{GROUP}/v1alpha1"
 CONFIG = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "data": {"a": "1"}}
