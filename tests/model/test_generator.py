@@ -26,6 +26,7 @@ def histories():
     return quick()
 
 
+@pytest.mark.e2e
 def test_the_quick_histories_have_every_step_policy_and_situation(histories):
     """A new rule of the model therefore needs a plot."""
     rows = bursts(histories)

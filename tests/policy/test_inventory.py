@@ -200,6 +200,7 @@ def test_a_cut_message_fits_and_keeps_its_beginning(message, limit):
     assert short == message or message.startswith(short[:-1])
 
 
+@pytest.mark.e2e
 def test_ten_thousand_targets_with_long_errors_fit_one_parent():
     records = keyed(
         replace(each, ok=False, reason=Reason.REFUSED, message=f"{n} " + "\x01é" * 5_000)

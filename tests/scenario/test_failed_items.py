@@ -62,6 +62,7 @@ def test_the_second_request_for_a_namespace_gets_no_binding_in_it(stage, server,
     stage.there(ref(f"{RBAC}/v1", "RoleBinding", "second", stage.name("other")))
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_an_item_gets_all_its_targets_when_its_rival_is_deleted(stage):
     space = stage.namespace("a")

@@ -131,7 +131,7 @@ def test_a_context_has_the_fixed_targets_of_its_own_group(stage):
     assert names(stage, space) == {"x", "x-d"}
 
 
-@pytest.mark.e2e(but="three parents")
+@pytest.mark.e2e
 @pytest.mark.parametrize("together", [False, True], ids=["three parents", "one parent"])
 def test_namespaces_that_all_share_with_each_other_follow_new_originals(stage, together):
     spaces = [stage.namespace(word) for word in "abc"]

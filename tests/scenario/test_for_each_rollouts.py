@@ -99,6 +99,7 @@ def test_a_partly_refused_item_that_is_created_while_the_controller_is_down_halt
     has(stage, "x-l", c, "2")
 
 
+@pytest.mark.e2e
 @pytest.mark.soak(but="during-False")
 @pytest.mark.parametrize("confirm", [False, True])
 @pytest.mark.parametrize("when", ["before", "together", "during"])

@@ -46,8 +46,8 @@ def quick_checks(monkeypatch):
         monkeypatch.setattr(f"manager.controller.generated_roles.{name}", 0.1)
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
-@pytest.mark.e2e(but="git")
 @pytest.mark.parametrize("tool", ["git", "kubectl"])
 def test_a_revert_prunes_its_target_long_after_the_roles_were_narrowed(stage, tool):
     space = stage.namespace("team")

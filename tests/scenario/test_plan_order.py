@@ -50,6 +50,7 @@ def storage(stage, *values, count=1, **fields):
     return parent, *spaces
 
 
+@pytest.mark.e2e
 def test_a_new_label_with_a_new_selector_needs_a_cordon(stage, run):
     parent, space = storage(stage, "old")
     files = [edited(parent, selecting(stage, "new")), labelled(stage, space, "new")]
@@ -67,6 +68,7 @@ def test_the_delete_budget_hides_no_risk(stage, run):
     assert orders(run, files) == [[]] * 25
 
 
+@pytest.mark.e2e
 def test_a_wider_selector_comes_before_the_label(stage, run):
     parent, space = storage(stage, "old")
     files = [edited(parent, selecting(stage, "old", "new")), labelled(stage, space, "new"), config_map("x", None, space)]

@@ -32,6 +32,7 @@ def test_a_deletion_without_the_permission_fails(stage, as_admin):
     assert planned(as_admin, parent, edited(parent, group(a))).changes == {("remove", stage.home, "b")}
 
 
+@pytest.mark.e2e
 def test_a_namespace_has_the_wait_of_a_claim_in_it(stage, as_admin):
     stage.create(config_map("item", namespace=stage.home))
     once(stage, "outer", group(namespace(stage)))

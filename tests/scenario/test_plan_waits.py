@@ -56,6 +56,7 @@ def test_a_leaver_is_revoked_after_the_service_account_is_deleted(stage, as_admi
     eventually(lambda: subjects(stage, space) == ["ann"])
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(("policy", "ends", "code"), [({}, [], 2), (CONFIRM, ["after a confirmation"], 1)])
 def test_the_data_of_a_deleted_tenant_is_shown_with_all_its_waits(stage, as_admin, policy, ends, code):
     stage.manager()
@@ -74,6 +75,7 @@ def test_each_change_has_its_wave(stage, as_admin):
     assert outcomes(plan) == [("Apply", "x"), ("Apply", "x", "in wave 2"), ("Apply", "x", "in wave 3")]
 
 
+@pytest.mark.e2e
 def test_an_edit_beside_a_generated_password_is_shown_without_the_password(stage, as_admin):
     def login(host):
         secret = ref("v1", "Secret", "login", stage.home) | {"stringData": {"host": host, "password": "{{ random_string() }}"}}

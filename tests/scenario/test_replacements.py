@@ -83,6 +83,7 @@ def test_the_confirmation_frees_a_node_port_for_the_replacement(stage):
     assert (it.uid(service("old")), bool(it.uid(service("new")))) == (None, True)
 
 
+@pytest.mark.e2e
 @pytest.mark.usefixtures("small_batches")
 def test_repeated_changes_of_a_hash_named_config_map_stay_within_the_budget(stage):
     it = Edits(stage)

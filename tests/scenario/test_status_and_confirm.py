@@ -55,6 +55,7 @@ def withdrawn(stage, *targets, policy=CONFIRM):
     return parent
 
 
+@pytest.mark.e2e(but="policy")
 @pytest.mark.essential(only="policy")
 @pytest.mark.parametrize(("count", "policy"), [(1, CONFIRM), (11, {})], ids=["policy", "budget"])
 def test_confirm_lists_the_data_first_and_deletes_only_after_a_yes(stage, user, count, policy):
@@ -94,6 +95,7 @@ def test_confirm_completes_the_deletion_of_a_parent(stage, user):
     stage.gone(parent)
 
 
+@pytest.mark.e2e
 def test_a_script_deletes_no_data_whose_replacement_fails(stage, user):
     stage.manager(patience=0)
     parent = once(stage, "p", group(old := claim(namespace=stage.home)))

@@ -16,6 +16,7 @@ def reasons(stage, parent, name):
     return {record["status"]["reason"] for record in records if record["name"] == name}
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_the_data_of_deleted_items_keeps_no_leaver_before_or_after_its_confirmation(stage, monkeypatch):
     monkeypatch.setattr("policy.removal.budget.FLOOR", 2)
@@ -104,6 +105,7 @@ def test_a_rollout_halts_if_no_canary_can_test_it(stage):
     assert fleet.reaches(phase="Halted")["pending"] == fleet.spaces[:1]
 
 
+@pytest.mark.e2e(but="confirm")
 @pytest.mark.parametrize("remedy", ["confirm", "correct", "delete"])
 def test_a_failed_item_keeps_the_data_of_another_parent_only_where_it_could_render_it(stage, remedy):
     a, b = spaces = [stage.namespace(name) for name in "ab"]

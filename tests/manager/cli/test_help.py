@@ -58,6 +58,7 @@ print([name for name in ("pydantic", "apis.meta", "yaml", "rich", "asyncio") if 
     assert subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout == "[]\n"
 
 
+@pytest.mark.e2e
 def test_the_controller_does_not_load_rich() -> None:
     """That saves memory."""
     code = """

@@ -230,6 +230,7 @@ async def test_a_request_that_hangs_delays_no_other_lease():
     await replica.elector.stop()
 
 
+@pytest.mark.e2e
 async def test_a_busy_main_loop_does_not_lose_its_leases():
     objects = Objects(LEASES)
     replica = Replica(kept(objects), "manager", "a", terms=QUICK)
@@ -256,6 +257,7 @@ async def test_replicas_for_different_kinds_do_not_compete_for_shards():
     assert names == {crowd.named(f"copyhold-shard-{shard}") for crowd in crowds for shard in SHARDS}
 
 
+@pytest.mark.e2e
 async def test_the_lease_of_a_member_that_crashed_is_deleted():
     objects = Objects(LEASES)
     dead = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "spec": {"holderIdentity": "x", "leaseDurationSeconds": 1}}

@@ -140,6 +140,7 @@ def expression(draw: random.Random, depth: int) -> str:
     return draw.choice((filtered, filtered, filtered, tested, combined, draw.choice(FORMS).format(left, right)))
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.soak) for seed in range(1, 10))])
 async def test_no_generated_expression_ends_a_worker(lasting: Renderer, seed: int) -> None:
     draw = random.Random(seed)

@@ -20,6 +20,7 @@ def doubled(first: str, step: str, times: int = 40, last: str = "{}") -> str:
     return text + last.format(f"a{times}") + ")" * (times + 1)
 
 
+@pytest.mark.e2e(but="nested comprehensions")
 @pytest.mark.parametrize(
     "text",
     [

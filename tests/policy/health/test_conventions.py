@@ -197,6 +197,7 @@ CONDITIONS = st.fixed_dictionaries(
 )
 
 
+@pytest.mark.e2e
 @given(st.dictionaries(NAMES, VALUES), st.lists(CONDITIONS), VALUES)
 def test_a_field_of_any_type_gives_a_verdict(status, conditions, spec):
     """A CRD may define its status in any way."""

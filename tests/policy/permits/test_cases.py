@@ -196,6 +196,7 @@ def _apart(stepped: tuple[Manifest, lifecycle.Transition]) -> tuple[Manifest, st
     return stepped[0], UID, stepped[1]
 
 
+@pytest.mark.e2e(but="Approved")
 @pytest.mark.parametrize("wanted", ["Denied", "Approved", "Expired"])
 def test_no_decision_is_lost_in_a_thousand_races(wanted: str) -> None:
     """The controller expires a permit while a user decides on it. The deadline has passed only on the controller's clock."""

@@ -80,6 +80,7 @@ def test_each_chat_format_has_a_schema() -> None:
     assert set(SERVICES) == set(CHATS) == set(Format) - {Format.JSON}
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("form", SERVICES)
 def test_every_message_meets_the_schema_and_the_size_limit(form: Format) -> None:
     schema, limit, mentions = SERVICES[form]
@@ -92,6 +93,7 @@ def test_every_message_meets_the_schema_and_the_size_limit(form: Format) -> None
             assert len(body) <= limit
 
 
+@pytest.mark.e2e(but="requested-slack")
 @pytest.mark.parametrize("form", SERVICES)
 @pytest.mark.parametrize("event", [Event.REQUESTED, Event.REMINDER])
 def test_a_request_has_one_complete_link_before_the_reason_and_the_command(form: Format, event: Event) -> None:

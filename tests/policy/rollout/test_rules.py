@@ -149,6 +149,7 @@ def check(spec, seeds):
 SPECS = {"plain": PLAIN, "canary": CANARY, "staged": STAGED, "lenient": replace(CANARY, max_failures=1)}
 
 
+@pytest.mark.e2e
 def test_the_rules_hold_after_every_event():
     met = sum((check(spec, range(at, 12, len(SPECS))) for at, spec in enumerate(SPECS.values())), Counter())
     assert met.keys() >= {"a halt outlasts secret", "a halt outlasts up", "an earlier wave fails", "a version is deferred"}

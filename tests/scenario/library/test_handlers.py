@@ -14,6 +14,7 @@ def set_status(shop, owner, **fields):
     shop.api.merge_patch(owner, {"status": fields}, subresource="status").expect(200)
 
 
+@pytest.mark.e2e
 def test_a_second_handler_is_refused_until_the_owner_is_deleted(shop):
     owner = shop.owner()
     shop.reconcile(owner, condition_type="BReady")

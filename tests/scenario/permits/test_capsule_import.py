@@ -1,5 +1,7 @@
 """A permit template of Capsule works after its conversion."""
 
+import pytest
+
 from tests.support.api import ref
 from tests.support.capsule_permits import closed, permit_template
 from tests.support.permits import Permits
@@ -21,6 +23,7 @@ subjects:
 """
 
 
+@pytest.mark.e2e
 def test_a_converted_template_is_requested_approved_and_applied(permits: Permits) -> None:
     stage, home = permits.stage, permits.home
     stage.manager(permits=True)

@@ -146,6 +146,7 @@ def test_a_namespace_admin_sees_proven_targets_and_exceptions(permits, stage, si
     shows(stranger, "/", "Enter a namespace to see its permits")
 
 
+@pytest.mark.e2e
 def test_the_filter_for_a_namespace_leaves_out_the_other_parents(stage, sign_in):
     stage.manager()
     spaces = [stage.namespace(word) for word in "ab"]

@@ -78,6 +78,7 @@ class Baseline:
         assert versions("pods") == values
 
 
+@pytest.mark.e2e(but="False")
 @pytest.mark.essential
 @pytest.mark.parametrize("force", [False, True])
 def test_a_field_goes_from_the_permit_to_the_present_value_of_the_parent(permits, force):
@@ -132,6 +133,7 @@ def test_a_field_that_the_parent_has_dropped_ends_with_the_permit(permits):
     it.reports("Succeeded")
 
 
+@pytest.mark.e2e(but="replaced")
 @pytest.mark.parametrize("limit", ["pods", "services"], ids=["replaced", "added"])
 def test_an_exception_neither_keeps_nor_creates_its_target_but_overrides_it_again(permits, limit):
     it = Baseline(permits)
@@ -203,6 +205,7 @@ def test_the_review_the_commands_and_a_metric_show_the_exception(permits, server
     assert _share(it.manager.controller.states[it.parent["metadata"]["uid"]]).overridden == 1
 
 
+@pytest.mark.e2e(but="False")
 @pytest.mark.essential
 @pytest.mark.parametrize("force", [False, True])
 def test_a_tenant_cannot_keep_added_fields_by_applying_them_too(permits, force):

@@ -14,6 +14,8 @@ from apis.kind import EVERY, kinds
 from manager.cli.commands import main
 from tests.docs.pages import ROOT
 
+pytestmark = pytest.mark.e2e
+
 KUBERNETES = ("manager/apimachinery/", "manager/embedded/", "policy/cel/")
 """These packages repeat the messages of Kubernetes."""
 
@@ -89,7 +91,6 @@ def _paths(schema: dict[str, Any], path: str = "") -> Iterator[str]:
         yield from _paths(inner, f"{path}.{name}")
 
 
-@pytest.mark.e2e
 def test_each_command_exists_and_has_its_flags() -> None:
     """The test finds commands after a backtick or a colon."""
     commands = named(r"(?:`|: |run )copyhold ([^`|;,()']*)")

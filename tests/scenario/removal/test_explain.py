@@ -51,7 +51,7 @@ def test_each_cause_has_its_own_waits(stage, explain):
     ]
 
 
-@pytest.mark.e2e(but="confirmed")
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("policy", "result"),
     [(CONFIRM, CONFIRMED), (ORPHAN, ["Orphan"]), ({"creation": "Merge"}, ["Release"])],

@@ -6,6 +6,7 @@ from tests.scenario.roles.attempts import PROHIBITIONS
 from tests.scenario.roles.scene import Scene
 
 
+@pytest.mark.e2e
 @pytest.mark.soak(but="change_a_protected_object")
 @pytest.mark.essential(only="change_a_protected_object")
 @pytest.mark.parametrize("name", PROHIBITIONS)

@@ -240,6 +240,7 @@ def fail_safe(scene: Scene) -> Sample:
     ]
 
 
+@pytest.mark.e2e
 @pytest.mark.soak(but="TenantResource")
 @pytest.mark.essential(only="TenantResource")
 @routes(*LOCAL_PARENTS)
@@ -276,6 +277,7 @@ def test_identical_binding_does_not_keep_the_access_of_a_replaced_user(scene: Sc
 # The tenant comes first.
 
 
+@pytest.mark.e2e
 @pytest.mark.soak(but="TenantResource")
 @pytest.mark.essential(only="TenantResource")
 @routes(DIRECT, *LOCAL_PARENTS)

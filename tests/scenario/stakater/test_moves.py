@@ -90,14 +90,13 @@ MOVES = [(old, new) for old in INSTANCES for new in (*INSTANCES, *POLICIES, "ten
 MAIN = [("v1", "v1"), ("v2", "v2"), ("cluster", "taking"), ("v2", "global")]
 
 
-def marks(move, how):
-    if move in MAIN:
-        return [pytest.mark.essential] + ([pytest.mark.e2e] if how == "edit" else [])
-    return [pytest.mark.soak]
+def marks(move):
+    return pytest.mark.essential if move in MAIN else pytest.mark.soak
 
 
+@pytest.mark.e2e(but="v2-v2-delete")
 @pytest.mark.parametrize(
-    ("old", "new", "how"), [pytest.param(*move, how, marks=marks(move, how)) for move in MOVES for how in ("delete", "edit")]
+    ("old", "new", "how"), [pytest.param(*move, how, marks=marks(move)) for move in MOVES for how in ("delete", "edit")]
 )
 def test_a_claim_moves_from_an_instance_with_its_uid(stage, team, old, new, how):
     first = team.parent(old, "old", CLAIM, settings(a="1", old="1"), BINDING, sync=how == "edit")
@@ -125,6 +124,7 @@ def test_a_claim_moves_from_an_instance_with_its_uid(stage, team, old, new, how)
         stage.gone(team.at(settings()))
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("kind", ["v1", "v2"])
 def test_a_claim_moves_if_the_old_template_is_edited_just_before_the_new_one(stage, kind):
     team = Team(stage)
@@ -156,6 +156,7 @@ def test_a_deleted_instance_names_the_parent_that_it_waits_for_and_ends_its_acce
     eventually(lambda: not exists(stage, team.at(CLAIM)))
 
 
+@pytest.mark.e2e(but="v1")
 @pytest.mark.parametrize("kind", ["v1", "v2"])
 def test_a_renamed_instance_keeps_its_generated_password(stage, kind):
     stage.manager(patience=0)

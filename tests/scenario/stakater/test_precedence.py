@@ -22,6 +22,7 @@ def instance(stage, version, namespace, *, elsewhere="", mode="revert"):
     return made, lambda ok: stage.phase(made, "Ready" if ok else "Failed")
 
 
+@pytest.mark.e2e(but="v2")
 @pytest.mark.parametrize("version", ["v1", "v2"])
 def test_a_protected_object_moves_to_an_instance_with_its_uid(stage, version):
     stage.manager(patience=0)

@@ -57,6 +57,7 @@ def documents(setting: Setting) -> dict[str, dict[str, Any]]:
     }
 
 
+@pytest.mark.e2e(but="token")
 @pytest.mark.parametrize("name", ["token", "oidc", *(pytest.param(name, marks=pytest.mark.soak) for name in ("files", "exec"))])
 async def test_no_broken_field_is_quoted(
     setting: Setting, name: str, capfd: pytest.CaptureFixture[str], caplog: pytest.LogCaptureFixture

@@ -62,6 +62,7 @@ async def watch(client: Client) -> bytes:
         return await stream.read()
 
 
+@pytest.mark.e2e(but="files")
 @pytest.mark.parametrize("source", ["files", "data", "plugin"])
 async def test_no_request_fails_after_a_certificate_is_renewed(strict: Setting, expired: list[bytes], source: str) -> None:
     """Writes wait for connections, urgent writes have their own, and a second client shares the credentials."""

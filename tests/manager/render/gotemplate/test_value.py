@@ -133,6 +133,7 @@ def test_string_keeps_bytes_that_are_not_utf8() -> None:
     assert encoded(string(b"\xc3\xa9\xff")) == b"\xc3\xa9\xff"
 
 
+@pytest.mark.e2e
 def test_printing_cyclic_or_shared_values_is_limited() -> None:
     loop: list[Any] = []
     loop.append(loop)

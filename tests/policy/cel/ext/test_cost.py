@@ -20,6 +20,7 @@ BINDINGS = {
 MEMORY = 20_000_000  # bytes
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     "text",
     [

@@ -10,6 +10,7 @@ from tests.support.api import ref
 from tests.support.user_plans import planned
 
 
+@pytest.mark.e2e(but="old")
 @pytest.mark.parametrize("shown", ["old", None])
 def test_the_old_value_of_a_target_without_lineage(stage, server, tmp_path, shown):
     stage.manager()
