@@ -112,6 +112,7 @@ def test_two_replicas_that_are_killed_agree_with_the_model(check, seed):
     check(generate(seed, noise=1), kills=seed)
 
 
+@pytest.mark.e2e(but="history0")
 @pytest.mark.parametrize("text", [os.environ[VARIABLE]] if VARIABLE in os.environ else REGRESSIONS, ids=lambda _: "history")
 def test_a_replayed_history_agrees_with_the_model(play, text):
     """The command in the message of a failure runs this test with its history."""

@@ -48,6 +48,7 @@ def test_a_new_namespace_is_served_during_the_fan_out(stage: Stage) -> None:
     assert {status["conditions"][0]["status"] for status in statuses if "conditions" in status} == {"Unknown"}
 
 
+@pytest.mark.e2e
 def test_a_change_of_kind_is_blocked_before_its_new_targets_raise_the_budget(stage: Stage) -> None:
     """No single batch exceeds the budget, and 16 of 32 would not either."""
     it = observed(stage)

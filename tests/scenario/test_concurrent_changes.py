@@ -126,6 +126,7 @@ def test_edit_during_a_reconcile_is_reported_only_after_the_next_reconcile(
     assert verdicts_too_early(meddling, 2) == set()
 
 
+@pytest.mark.e2e
 def test_partial_reconcile_does_not_report_an_edit_that_no_watch_has_delivered(stage: Stage, parent: Manifest) -> None:
     """The response to a status write can be the first sign of an edit. The next reconcile then covers all namespaces."""
     meddling = Interleaved(stage, applies(1), lambda: stage.edit(parent, resources=[edition(2)]))

@@ -164,6 +164,7 @@ def test_a_placeholder_is_left_to_the_controller_that_fills_it(stage: Stage, kin
     assert target_writes(writes_of_another_look(stage, manager, parent)) == []
 
 
+@pytest.mark.e2e
 def test_null_is_stored_where_the_schema_accepts_it(stage: Stage) -> None:
     number = {"type": "integer", "nullable": True, "default": 5}
     fields = {

@@ -120,6 +120,7 @@ def test_a_failed_item_keeps_its_targets_while_the_others_are_applied_and_pruned
     stage.ready(parent)
 
 
+@pytest.mark.e2e
 def test_an_edit_that_introduces_for_each_keeps_the_target_of_a_failed_item(stage):
     space = stage.namespace("a")
     item(stage, "x", space)
@@ -328,6 +329,7 @@ def test_the_queries_of_a_group_can_refer_to_each_other(stage):
     has(stage, "x-d", space, "wanted")
 
 
+@pytest.mark.e2e
 def test_a_failed_item_delays_no_removal_of_configuration_by_another_parent(stage):
     space = stage.namespace("a")
     item(stage, "odd", space, other="1")
@@ -340,6 +342,7 @@ def test_a_failed_item_delays_no_removal_of_configuration_by_another_parent(stag
     stage.gone(config_map("odd-d", None, space))
 
 
+@pytest.mark.e2e
 def test_with_scope_tenant_the_items_are_those_of_its_namespaces(stage):
     solar, wind = (stage.tenant(name, of=stage.mark) for name in ("solar", "wind"))
     space = stage.namespace("a", solar)

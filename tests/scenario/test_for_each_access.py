@@ -249,6 +249,7 @@ def test_a_renamed_item_loses_its_role_and_its_binding_before_its_wave(stage):
     assert rollout(stage, parent)["pending"] == [b]
 
 
+@pytest.mark.e2e
 def test_a_deleted_item_loses_its_targets_while_a_render_error_halts_the_rollout(stage):
     a, b = spaces = [stage.namespace(name) for name in "ab"]
     *_, deleted = (item(stage, name, space) for name, space in (("x", a), ("x", b), ("y", b)))
@@ -264,6 +265,7 @@ def test_a_deleted_item_loses_its_targets_while_a_render_error_halts_the_rollout
     assert users(stage, "x", b) == ["bob"]
 
 
+@pytest.mark.e2e
 def test_a_withdrawn_share_does_not_wait_for_the_new_targets_of_its_namespace(stage):
     a, b, old, new = (stage.namespace(name) for name in ("a", "b", "old", "new"))
     item(stage, "canary", a, to=old)
@@ -357,6 +359,7 @@ def test_an_immediate_secret_stays_for_waiting_workloads_only_while_its_item_is_
     assert rollout(stage, parent)["pending"] == [b]
 
 
+@pytest.mark.e2e
 def test_a_blocked_parent_ends_a_shared_binding_beside_the_failed_item_of_another_team(stage):
     spaces = [stage.namespace(name) for name in "abcd"]
     broken, *deleted = (item(stage, "x", space, v=v) for space, v in zip(spaces, ("ann", "ann", "bob", "bob"), strict=True))
@@ -374,6 +377,7 @@ def test_a_blocked_parent_ends_a_shared_binding_beside_the_failed_item_of_anothe
     assert users(stage, "ann", stage.home) == ["ann"]
 
 
+@pytest.mark.e2e
 def test_a_binding_that_skips_its_wave_still_does_after_a_conflict(stage):
     _, b = spaces = [stage.namespace(name) for name in "ab"]
     _, deleted = (item(stage, "x", space) for space in spaces)

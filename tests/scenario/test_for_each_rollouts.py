@@ -80,7 +80,7 @@ def labelled(stage, version):
     return each(stage) | {"targets": [derived(), second]}
 
 
-@pytest.mark.e2e(but="during")
+@pytest.mark.e2e
 @pytest.mark.parametrize("when", ["before", "during"])
 def test_a_partly_refused_item_that_is_created_while_the_controller_is_down_halts_no_rollout(stage, when):
     a, b, c = spaces = [stage.namespace(name) for name in "abc"]

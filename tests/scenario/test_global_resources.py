@@ -142,6 +142,7 @@ def test_new_namespace_gets_its_objects_at_once(stage: Stage) -> None:
     assert f"/namespaces/{later}/" in written[0]
 
 
+@pytest.mark.e2e
 def test_terminating_namespace_is_skipped_and_leaves_the_status(stage: Stage) -> None:
     solar = gold(stage, "solar")
     going, staying = stage.namespace("going", solar), stage.namespace("staying", solar)

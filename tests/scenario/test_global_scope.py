@@ -38,6 +38,7 @@ def test_a_cluster_scoped_target_is_applied_and_removed(stage: Stage) -> None:
     assert stage.api.get(target).status == 404
 
 
+@pytest.mark.e2e
 def test_a_template_may_render_cluster_scoped_objects(stage: Stage) -> None:
     solar, wind = stage.tenant("solar", of=stage.mark), stage.tenant("wind", of=stage.mark)
     stage.manager()

@@ -50,7 +50,7 @@ def test_a_deletion_stops_the_fan_out_and_waits_for_no_unsent_write(stage: Stage
     assert len({(call.namespace, call.name) for call in requests}) == 1
 
 
-@pytest.mark.e2e(but="one batch")
+@pytest.mark.e2e
 def test_the_response_to_a_save_shows_a_cordon_before_the_watch(stage: Stage, parent: Manifest) -> None:
     name = parent["metadata"]["name"]
     it = Interleaved(
@@ -95,6 +95,7 @@ def test_a_cordoned_parent_is_not_ready_with_the_targets_of_a_reverted_edit(stag
     assert stage.condition(parent)["status"] != "True"
 
 
+@pytest.mark.e2e
 def test_an_interrupted_removal_does_not_ask_for_its_confirmation_again(stage: Stage) -> None:
     it = Interleaved(stage, lambda call: call.verb == "delete", lambda: it.edit(made.parent, cordoned=True))
     it.start()

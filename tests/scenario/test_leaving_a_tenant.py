@@ -117,6 +117,7 @@ def test_the_delete_budget_applies_and_the_plan_command_agrees(solar: Solar, ser
     assert stage.condition(parent)["reason"] == "NoTenant"
 
 
+@pytest.mark.e2e
 def test_a_copy_that_cannot_be_pruned_is_reported(solar: Solar) -> None:
     stage = solar.stage
     writer = stage.service_account("writer", solar.seat)

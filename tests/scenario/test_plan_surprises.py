@@ -33,6 +33,7 @@ def test_a_withdrawn_target_that_the_user_may_not_read_is_shown_as_removed(stage
     assert any(each.may_hide_changes and each.kind.startswith("RoleBinding") for each in plan.omissions)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("exists", [False, True])
 def test_a_merge_into_a_binding_of_the_files_grants_only_its_own_subjects(stage, as_admin, exists):
     if exists:

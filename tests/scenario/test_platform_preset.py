@@ -55,7 +55,7 @@ def test_a_new_preset_revokes_access_and_keeps_data_until_a_confirmation(stage):
     deleted(stage, claim(namespace=space))
 
 
-@pytest.mark.e2e(but="1")
+@pytest.mark.e2e
 @pytest.mark.parametrize("count", [1, 2])
 def test_a_new_preset_keeps_cluster_scoped_data_of_reserved_namespaces(stage, count):
     for number in range(count):

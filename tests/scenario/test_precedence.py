@@ -105,6 +105,7 @@ def test_the_platform_needs_force_to_adopt_a_field_of_a_tenant(stage, it):
     assert it.live(settings())["data"] == {"a": "1"}
 
 
+@pytest.mark.e2e
 def test_a_takeover_keeps_the_fields_that_a_claim_cannot_lose(stage, it):
     spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     claim = ref("v1", "PersistentVolumeClaim", "data") | {"spec": spec}
@@ -115,6 +116,7 @@ def test_a_takeover_keeps_the_fields_that_a_claim_cannot_lose(stage, it):
     assert (it.uid(claim), it.live(claim)["spec"]["storageClassName"]) == (uid, "fast")
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("policy", [FIELDS, {"protect": False}], ids=["Fields", "unprotected"])
 def test_force_overwrites_the_fields_of_other_clients_but_not_those_of_the_platform(stage, it, policy):
     platform = it.parent("platform", group(settings(a="1"), policy=policy))
@@ -196,6 +198,7 @@ def test_a_tenant_resource_whose_object_is_locked_fails_only_when_it_has_to_writ
     assert it.live(settings())["data"] == {"b": "2"}
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("remedy", ["TakeOver", "Fields", "the tenant leaves"])
 def test_both_parents_name_the_fields_of_a_tenant_in_a_locked_object(stage, it, remedy):
     platform = it.parent("platform", group(settings(a="1"), policy=FIELDS))
@@ -230,6 +233,7 @@ def test_a_protected_object_moves_to_a_tenant_resource_and_back(stage, it):
     assert live["metadata"]["annotations"][TAKEN_FROM] == f"TenantResource {it.space}/{local['metadata']['name']}"
 
 
+@pytest.mark.e2e
 def test_a_tenant_cannot_intercept_a_move_within_the_platform(stage, it):
     old = it.parent("old", group(CLOSED))
     local = it.local(group(OPEN), ready="False")

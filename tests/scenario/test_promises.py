@@ -407,6 +407,7 @@ def test_parent_can_be_deleted_after_the_crd_of_its_targets(stage: Stage, widget
     stage.gone(config_map("x", namespace=space))
 
 
+@pytest.mark.e2e
 def test_discovery_failure_is_not_treated_as_a_deleted_kind(stage: Stage, widgets: Callable[[], Manifest]) -> None:
     space = tenant_space(stage)
     definition = widgets()

@@ -240,6 +240,7 @@ def test_a_namespace_that_leaves_after_a_restore_is_pruned_before_its_wave(stage
     stage.ready(fleet.parent)
 
 
+@pytest.mark.e2e
 def test_a_shared_target_of_a_tenant_that_has_left_is_pruned_at_once(stage):
     fleet, manager = Rollouts(stage, 2), stage.manager(patience=0.01)
     leaving = stage.tenant("wind", of=stage.mark)

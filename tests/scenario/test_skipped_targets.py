@@ -5,6 +5,7 @@ import pytest
 from tests.support.stage import Stage, config_map, group
 
 
+@pytest.mark.e2e(but="in the status")
 @pytest.mark.parametrize("count", [1, 201], ids=["in the status", "in TargetRecords"])
 def test_ready_counts_the_skipped_targets(stage: Stage, count: int) -> None:
     applied = group(config_map("applied", {}, stage.home))

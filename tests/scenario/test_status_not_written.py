@@ -104,6 +104,7 @@ def test_a_tenant_reports_a_refused_status(stage: Stage) -> None:
     assert warned(manager, "StatusNotWritten")
 
 
+@pytest.mark.e2e
 def test_a_missing_target_record_is_reported_and_the_finalizer_is_restored(stage: Stage) -> None:
     """The inventory cannot be loaded, so no reconcile starts."""
     manager = stage.manager()

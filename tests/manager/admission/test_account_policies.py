@@ -130,6 +130,7 @@ def test_service_account_of_a_global_template_cannot_be_deleted(place: Place) ->
     eventually(lambda: place.deletes(account).expect(200))
 
 
+@pytest.mark.e2e
 def test_namespace_with_a_service_account_in_use_can_be_deleted(admin: Api, policies: tuple[Manifest, ...]) -> None:
     place = Place(admin, fresh("leaving"), "nobody")
     admin.create(ref("v1", "Namespace", place.namespace)).expect(201)

@@ -338,6 +338,7 @@ def test_delete_collection_is_checked_for_each_permit(scene: Scene) -> None:
     refused(scene.user.delete_all(OURS, "ResourcePermit", scene.namespace, labelSelector=f"one={label}"), DELETION)
 
 
+@pytest.mark.e2e
 def test_namespace_with_an_active_permit_can_be_deleted_without_the_controller(scene: Scene) -> None:
     home = fresh("leaving")
     scene.admin.create(ref("v1", "Namespace", home)).expect(201)

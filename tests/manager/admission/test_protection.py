@@ -532,6 +532,7 @@ def test_protected_cluster_scoped_object_cannot_be_deleted(bench: Bench) -> None
     bench.manager("global").delete(role).expect(200)
 
 
+@pytest.mark.e2e
 def test_namespace_with_protected_objects_can_be_deleted(bench: Bench) -> None:
     namespace = ref("v1", "Namespace", fresh("going"))
     bench.admin.create(namespace).expect(201)

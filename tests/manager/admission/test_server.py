@@ -257,6 +257,7 @@ async def test_connections_over_the_limit_are_closed(monkeypatch: pytest.MonkeyP
         assert (await first.review("/permits"))["allowed"]
 
 
+@pytest.mark.e2e
 async def test_incomplete_request_times_out(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "READ_SECONDS", BRIEF)
     async with serving() as connect:

@@ -178,6 +178,7 @@ def test_webhook_is_not_called_for_updates_by_the_controller(api: Api, manager: 
     assert [each["operation"] for each in manager.seen[PERMITS]] == ["UPDATE", "CREATE"]
 
 
+@pytest.mark.e2e
 def test_webhook_outage_blocks_only_creation_and_status_changes_of_permits(
     api: Api, manager: ThreadedWebhook, registered: str, temporary: Callable[[Manifest], Manifest]
 ) -> None:

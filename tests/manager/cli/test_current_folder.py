@@ -67,6 +67,7 @@ def test_module_name_collision_on_the_path_is_reported_in_one_line(tmp_path: Pat
     assert f"Rename {module}: " in result.stderr
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     "folder", [ROOT, Path(os.__file__).parent, Path(pytest.__file__).parents[1]], ids=["own", "stdlib", "site"]
 )

@@ -50,6 +50,7 @@ def test_namespace_flag_overrides_the_context(
     assert (f"are in the namespace {expected}: to choose another, add -n" in result.stderr) == (not flags)
 
 
+@pytest.mark.e2e
 def test_namespace_flag_must_agree_with_the_files() -> None:
     text = f"{FILES}---\n{{apiVersion: v1, kind: Secret, metadata: {{name: db, namespace: vault}}}}"
     refused = call(text, "render", "-n", "shop")

@@ -120,6 +120,7 @@ def test_a_tenant_leaves_slots_for_the_others():
     assert [sum(slots.try_acquire(Turn(tenant)) for _ in range(100)) for tenant in "abc"] == [75, 19, 5]
 
 
+@pytest.mark.e2e
 async def test_a_quick_template_passes_a_slow_one_of_another_tenant(monkeypatch):
     monkeypatch.setattr(spare, "SECONDS", 600)
     renderer = Renderer(limits=WorkerLimits(wall=600, cpu=600), has_spare=True)

@@ -192,6 +192,7 @@ def test_broken_crd_is_reported() -> None:
         folder(broken)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("api_version", "kind", "manifest", "path", "value"),
     [

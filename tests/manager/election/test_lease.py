@@ -183,6 +183,7 @@ async def test_work_that_does_not_end_is_fenced_and_the_shard_released():
         task.cancel()
 
 
+@pytest.mark.e2e
 async def test_replica_loses_its_shards_if_the_server_does_not_respond():
     objects = Objects(LEASES)
     replica = Replica(kept(objects), "manager", "a", terms=QUICK)
@@ -212,6 +213,7 @@ async def test_a_suspended_replica_leaves_its_shards_to_the_others_and_comes_bac
     await asyncio.gather(first.elector.stop(), second.elector.stop())
 
 
+@pytest.mark.e2e
 async def test_a_request_that_hangs_delays_no_other_lease():
     objects = Objects(LEASES)
     replica = Replica(kept(objects), "manager", "a", terms=Terms(lease=2.0, renew=0.1, retry=0.1, margin=0.2, drain=0.5))

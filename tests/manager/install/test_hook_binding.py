@@ -66,7 +66,7 @@ def test_a_binding_for_other_subjects_is_not_the_jobs(subjects: list[Manifest] |
     assert not is_hook_binding(BINDING | {"subjects": subjects}, "default", "hook")
 
 
-@pytest.mark.e2e(but="its own installation")
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("order", "code", "text"),
     [

@@ -607,6 +607,7 @@ class Proxy:
         sink.close()
 
 
+@pytest.mark.e2e
 async def test_silent_watch_is_replaced_without_losing_events(server: Access, namespace: str) -> None:
     direct = endpoint(server)
     got: asyncio.Queue[Any] = asyncio.Queue()

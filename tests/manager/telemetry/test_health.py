@@ -121,6 +121,7 @@ async def test_endless_request_is_cut_at_the_size_limit(running: Running):
     assert answer.startswith(b"HTTP/1.1 431 ")
 
 
+@pytest.mark.e2e
 async def test_silent_client_is_disconnected(running: Running):
     assert (await running.send(b"GET /healthz")).startswith(b"HTTP/1.1 408 ")
 

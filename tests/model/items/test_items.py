@@ -29,6 +29,7 @@ def play(api, manager_access, crds, policies):
     return partial(run, api, manager_access)
 
 
+@pytest.mark.e2e(but="history0")
 @pytest.mark.parametrize("text", [os.environ[VARIABLE]] if VARIABLE in os.environ else REGRESSIONS, ids=lambda _: "history")
 def test_a_replayed_history_agrees_with_the_model(play, text):
     failure = play(parse(text), kills=int(os.environ.get(KILLS, "0")))

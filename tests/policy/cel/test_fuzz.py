@@ -257,6 +257,7 @@ def clocks(draw: Drawn) -> str:
     return text if at >= 19 else f"{text[:at]}{draw(st.sampled_from(WRONG))}{text[at + 1 :]}"
 
 
+@pytest.mark.e2e
 @given(clocks())
 @settings(max_examples=3 * EXAMPLES)
 def test_fast_timestamp_parser_agrees_with_the_general_one(text: str) -> None:

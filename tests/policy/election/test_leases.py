@@ -546,6 +546,7 @@ def leave(process: Process) -> None:
     process.view = stopping(process.view)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(("end", "seconds"), [(leave, 2.0), (crash, 6.0)])
 @settings(max_examples=25)
 @given(seed=st.integers(0, 2**32), moment=st.floats(20, 21))
@@ -565,6 +566,7 @@ def test_simulation_detects_the_overlap_of_an_unsafe_fence():
     assert any(overlaps(simulate(seed, replace(SHORT, margin=-2.0))) for seed in range(20))
 
 
+@pytest.mark.e2e
 def test_shards_often_change_owners_in_the_simulation():
     world = simulate(1, SHORT)
     assert sum(len(process.spans) for process in world.processes) > 10

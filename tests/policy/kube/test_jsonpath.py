@@ -70,6 +70,7 @@ def nested(depth: int) -> dict[str, Any]:
     return root
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     "path",
     [
@@ -123,6 +124,7 @@ PIECES = [*".[]()?@$*-:,'\"\\{} 01=<!", "..", "list", "x", "²", "٣", "9" * 400
 GARBAGE = st.lists(st.sampled_from(PIECES), max_size=6).map("".join)
 
 
+@pytest.mark.e2e
 @settings(max_examples=500)
 @given(st.sampled_from(["%s", ".list[%s]", ".list[?(%s)]", ".list[?(@.n<%s)]", "['%s']"]), GARBAGE)
 @example(".items[%s]", "-")

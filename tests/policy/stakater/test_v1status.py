@@ -70,6 +70,7 @@ def test_manifests_beyond_the_limit_are_only_named() -> None:
 NAMES = st.text("abc", min_size=1, max_size=40)
 
 
+@pytest.mark.e2e
 @given(st.lists(st.builds(config, NAMES, text=st.integers(0, 30_000).map(lambda size: "x" * size)), max_size=12))
 def test_manifests_never_exceed_the_size_limit(manifests: list[Manifest]) -> None:
     text = format_manifests(manifests)

@@ -287,6 +287,7 @@ def test_a_lost_status_is_recovered_with_the_deletion_policy(shop: Shop, conditi
     assert "annotations" not in shop.find("b")["metadata"]
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     ("target", "says", "delay"),
     [
@@ -325,6 +326,7 @@ def test_an_owner_that_is_created_again_with_its_status_deletes_its_targets(shop
     assert actions(shop.reconcile(shop.delete(new)).changes) == {"a": "Remove"}
 
 
+@pytest.mark.e2e
 def test_an_outdated_or_deleted_owner_changes_nothing(shop: Shop) -> None:
     old = shop.owner()
     new = shop.api.merge_patch(old, {"spec": {"version": 2}}).expect(200).body

@@ -27,6 +27,7 @@ def test_an_orphaned_target_loses_its_reference_to_the_owner(shop: Shop, deleted
     assert shop.find("shared")["metadata"]["ownerReferences"] == [reference(other)]
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("which", ["itself", "namespace", "crd"])
 def test_an_owner_does_not_wait_for_a_target_that_waits_for_it(shop: Shop, which: str) -> None:
     crd, space = definition(kind := f"Cycle{which}"), shop.stage.namespace("cycle")

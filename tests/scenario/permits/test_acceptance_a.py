@@ -2,6 +2,8 @@
 
 from datetime import datetime
 
+import pytest
+
 from tests.scenario.permits.actions import MAPS, clerk, pass_time, target
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import Clock
@@ -78,6 +80,7 @@ class Ticking(Clock):
         return super().__call__()
 
 
+@pytest.mark.e2e
 def test_automatic_approval_verifies_on_a_slow_controller(permits: Permits) -> None:
     """The approval and its transition must have the same timestamp, although the steps between them take time."""
     stage = permits.stage
@@ -152,6 +155,7 @@ def test_orphaned_target_stays_after_expiry_without_copyhold_metadata(permits: P
     permits.as_(permits.alice).delete(after).expect(200)
 
 
+@pytest.mark.e2e
 def test_cluster_scoped_targets_are_deleted_without_owner_references(permits: Permits) -> None:
     stage, alice = permits.stage, permits.as_(permits.alice)
     manager = stage.manager(permits=True)

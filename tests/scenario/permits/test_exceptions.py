@@ -106,6 +106,7 @@ def test_the_value_returns_although_the_parent_is_cordoned_and_a_tenant_shares_t
         expire(permits, permit)
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_a_follow_up_continues_the_exception_but_a_second_permit_is_refused(permits):
     it = Baseline(permits, force=True)
@@ -123,6 +124,7 @@ def test_a_follow_up_continues_the_exception_but_a_second_permit_is_refused(perm
         it.reports("Succeeded")
 
 
+@pytest.mark.e2e
 def test_a_field_that_the_parent_has_dropped_ends_with_the_permit(permits):
     it = Baseline(permits)
     permit = given(permits, it.template)
@@ -133,7 +135,7 @@ def test_a_field_that_the_parent_has_dropped_ends_with_the_permit(permits):
     it.reports("Succeeded")
 
 
-@pytest.mark.e2e(but="replaced")
+@pytest.mark.e2e
 @pytest.mark.parametrize("limit", ["pods", "services"], ids=["replaced", "added"])
 def test_an_exception_neither_keeps_nor_creates_its_target_but_overrides_it_again(permits, limit):
     it = Baseline(permits)
@@ -149,6 +151,7 @@ def test_an_exception_neither_keeps_nor_creates_its_target_but_overrides_it_agai
     it.has(pods="11")
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_an_orphan_gets_the_values_from_before_the_permit(permits):
     def web(replicas, **container):
@@ -229,6 +232,7 @@ def test_a_tenant_cannot_keep_added_fields_by_applying_them_too(permits, force):
     assert [port["port"] for port in it.stage.read(service())["spec"]["ports"]] == [80]
 
 
+@pytest.mark.e2e
 def test_a_field_that_the_tenant_had_before_the_permit_stays(permits):
     it = Baseline(permits, protection="Fields")
     it.stage.api.apply(quota(permits.home, services="3"), manager="tenant").expect(200)
@@ -254,6 +258,7 @@ def test_a_replaced_value_of_another_client_returns_too(permits):
     assert versions("secrets") == ("5", "70", "5")
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_a_restored_value_is_removed_when_its_last_client_drops_it(permits):
     it = Baseline(permits, protection="Fields")

@@ -82,6 +82,7 @@ def test_a_chain_of_follow_ups_keeps_the_same_objects_until_the_last_one_ends(pe
         permits.stage.gone(each)
 
 
+@pytest.mark.e2e
 def test_a_follow_up_that_is_ended_does_not_interrupt_its_predecessor(permits: Permits) -> None:
     manager = permits.stage.manager(permits=True)
     template = permits.template(**TERMS)

@@ -9,6 +9,7 @@ from tests.support.stage import config_map as a_map
 from tests.support.stage import group
 
 
+@pytest.mark.e2e(but="an existing parent")
 @pytest.mark.parametrize("exists", [True, False], ids=["an existing parent", "an invented parent"])
 def test_the_target_is_still_deleted_at_the_end(permits, exists):
     stage = permits.stage

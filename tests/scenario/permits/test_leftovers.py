@@ -125,6 +125,7 @@ def test_a_restored_role_binding_is_deleted_at_once(permits: Permits, search: Se
     search.counts(permit, overdue=False)
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("limited", [True, pytest.param(False, marks=pytest.mark.soak)], ids=["with an end", "protected, no end"])
 def test_a_restored_target_of_an_ended_permit_is_deleted_at_once(permits: Permits, search: Search, limited: bool) -> None:
     """The permit was ended early and is still kept as a record, so the annotation on the target has a later end or none."""

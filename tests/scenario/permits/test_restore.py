@@ -83,7 +83,7 @@ def test_an_update_does_not_end_the_access_of_an_active_permit(
     stage.gone(saved)
 
 
-@pytest.mark.e2e(but="False")
+@pytest.mark.e2e
 @pytest.mark.parametrize("replaced", [False, True])
 def test_a_restored_namespace_loses_only_the_label_of_the_permit(permits: Permits, search: Search, replaced: bool) -> None:
     stage = permits.stage

@@ -135,6 +135,7 @@ def test_waiting_request_reports_that_its_template_is_no_longer_offered(team: Pe
     team.reaches(team.approve(permit), "Active")
 
 
+@pytest.mark.e2e
 def test_a_waiting_request_needs_the_present_quorum_and_maximum(team: Permits) -> None:
     team.stage.manager(permits=True)
     carol, template = team.bound("carol", LOCAL_REVIEWER), team.template(maxDuration="8h")
@@ -180,6 +181,7 @@ def test_a_booked_permit_returns_to_review_if_its_approver_was_removed(team: Per
     assert check(team.reaches(permit, "Active"), public_keys(team)) == []
 
 
+@pytest.mark.e2e
 def test_the_requester_can_read_for_a_day_why_a_permit_was_denied(team: Permits) -> None:
     manager = team.stage.manager(permits=True)
     template = team.template()

@@ -128,6 +128,7 @@ class Refusing:
         raise Forbidden("configmaps is forbidden")
 
 
+@pytest.mark.e2e
 def test_rbac_targets_are_not_applied_after_another_target_failed(permits: Permits) -> None:
     """RBAC objects are applied last, so a failed activation never grants access, even briefly."""
     stage, refusing = permits.stage, Refusing()

@@ -33,6 +33,7 @@ def results(explain, name):
     return {each["trigger"]: [each["verb"], *each.get("waits", ())] for each in removals}
 
 
+@pytest.mark.e2e
 @pytest.mark.essential
 def test_each_cause_has_its_own_waits(stage, explain):
     selector = {"matchExpressions": [{"key": "retired", "operator": "DoesNotExist"}]}

@@ -113,6 +113,7 @@ def test_access_ends_in_a_namespace_that_moves_after_a_failed_edit_of_the_scope(
     stage.gone(place)
 
 
+@pytest.mark.e2e(but="Namespace-{% if")
 @pytest.mark.parametrize(("scope", "template"), [("Namespace", "{% if"), ("Tenant", "{% if"), ("Tenant", "{{ tenant.typo }}")])
 def test_a_parent_that_fails_since_the_start_notices_that_a_sharer_leaves(stage, scope, template):
     tenant = stage.tenant(of=stage.mark)

@@ -140,6 +140,7 @@ def test_a_claim_moves_if_the_old_template_is_edited_just_before_the_new_one(sta
     assert team.live(CLAIM)["metadata"]["uid"] == uid
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("kind", ["v1", "v2"])
 def test_a_deleted_instance_names_the_parent_that_it_waits_for_and_ends_its_access(stage, team, kind):
     first = team.parent(kind, "old", CLAIM, BINDING)
@@ -156,7 +157,7 @@ def test_a_deleted_instance_names_the_parent_that_it_waits_for_and_ends_its_acce
     eventually(lambda: not exists(stage, team.at(CLAIM)))
 
 
-@pytest.mark.e2e(but="v1")
+@pytest.mark.e2e
 @pytest.mark.parametrize("kind", ["v1", "v2"])
 def test_a_renamed_instance_keeps_its_generated_password(stage, kind):
     stage.manager(patience=0)
@@ -193,6 +194,7 @@ def test_a_binding_that_has_moved_to_a_v1_instance_ends_with_it(stage, team):
     assert not team.live(BINDING).get("subjects")
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("fault", ["a parameter", "a missing Template"])
 def test_an_instance_that_cannot_be_rendered_keeps_the_data_that_it_may_want(stage, team, fault):
     first = team.parent("v1", "old", CLAIM, settings(a="1"))
@@ -236,6 +238,7 @@ def test_a_tenant_that_merges_into_an_object_does_not_block_the_deletion_of_its_
     stage.gone(team.at(settings()))
 
 
+@pytest.mark.e2e
 def test_a_release_that_fails_does_not_delay_the_end_of_a_binding(stage):
     team = Team(stage)
     account = stage.service_account("deployer")

@@ -68,6 +68,7 @@ def test_an_instance_does_not_overwrite_the_value_of_a_cluster_instance(stage):
     assert stage.read(target)["data"] == {"b": "1"}
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize("team", ["solar", "wind"])
 def test_only_an_instance_of_the_same_team_shares_the_object_of_a_tenant_resource(stage, team):
     tenants = {word: stage.tenant(word) for word in ("solar", "wind")}

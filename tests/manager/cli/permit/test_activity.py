@@ -176,6 +176,7 @@ def test_bad_input_is_refused(status: Manifest, words: tuple[str, ...], code: in
     assert message in result.stderr
 
 
+@pytest.mark.e2e
 def test_requests_are_not_kept_in_memory() -> None:
     size = Path("log").write_bytes(lines(*(event(auditID=f"{each:04000}", issues=f"JTI={each}") for each in range(1000))))
     tracemalloc.start()

@@ -79,6 +79,7 @@ async def test_no_request_fails_after_a_certificate_is_renewed(strict: Setting, 
         assert await users() == {b'{"certificate": "bob"}'}
 
 
+@pytest.mark.e2e
 @pytest.mark.parametrize(
     "half",
     [Pair(BOB.certificate, ALICE.key), Pair(BOB.certificate[:200], BOB.key), Pair("", "")],
