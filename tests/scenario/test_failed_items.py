@@ -144,7 +144,7 @@ def test_a_failed_item_only_loses_the_people_that_it_withdraws(stage, fault):
     assert users(stage, "x", space) == ["carol", "bob"]
 
 
-@pytest.mark.e2e
+@pytest.mark.e2e(but="running")
 @pytest.mark.parametrize("blocked", [False, True], ids=["running", "blocked"])
 def test_a_binding_that_a_refused_item_has_renamed_keeps_only_the_people_of_its_replacement(stage, blocked):
     space = stage.namespace("a")

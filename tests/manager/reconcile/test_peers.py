@@ -101,6 +101,14 @@ async def test_a_copy_of_a_target_that_is_removed_too_is_claimed_only_if_it_is_d
     assert {key: claim.via for key, [claim] in claims.items()} == {DATABASE.key: source.key}
 
 
+async def test_a_parent_that_fails_claims_a_target_whose_name_it_may_compute(scene):
+    scene.add_peer(OTHER, want("{{ x }}"))
+    scene.desired.clear()
+    scene.failures[OTHER] = [UnitProblem("solar-dev", BROKEN)]
+    [claim] = (await peers(scene).claims(scene.removal(MAP)))[MAP.key]
+    assert (claim.rendered, claim.named) == (False, True)
+
+
 async def test_a_failed_item_claims_only_data(scene):
     scene.add_peer(OTHER, want("{{ x }}"), DATABASE)
     scene.desired.clear()

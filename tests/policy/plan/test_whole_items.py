@@ -86,3 +86,12 @@ def test_an_item_with_another_policy_is_a_rival():
 def test_an_item_that_several_units_read_fails_only_in_the_unit_that_lacks_the_target():
     settled = settle([rendering("a:x=1"), replace(rendering("a:x=2"), unit="other")], [recorded("a:x=1")])
     assert [target.unit for target in settled.withheld] == ["other"]
+
+
+@pytest.mark.parametrize(("kind", "version", "withheld"), [("Thing", "v1", ""), ("Thing", "v2", "a"), ("Other", "v1", "a")])
+def test_an_unknown_kind_fails_an_item_unless_it_renders_that_crd(kind, version, withheld):
+    spec = {"group": "example.com", "names": {"kind": "Thing"}, "versions": [{"name": "v1"}]}
+    crd = want("things", kind="CustomResourceDefinition", api="apiextensions.k8s.io/v1", namespace="", body={"spec": spec})
+    crd = replace(crd, item=name("a"), groups=(NO_GROUP,))
+    unknown = want(kind=kind, api=f"example.com/{version}").ref
+    assert letters(whole_items([crd], {}, FailedItems(), INTENT, [(crd.part, unknown)]).withheld) == withheld
