@@ -31,7 +31,7 @@ FOLLOWED = {
     "remedies/test_blocked.py::test_advice_works_for_a_target_that_may_belong_to_an_orphan_group": "OrphanUnmatched",
     "remedies/test_blocked.py::test_a_target_without_server_side_apply_is_removed": "ApplyUnsupported",
     "remedies/test_refusals.py::test_the_command_in_an_event_unlocks_the_targets": "TargetsLeftBehind",
-    "permits/test_acceptance_c.py::test_permit_continues_after_its_template_is_fixed": "TemplateRenderingFailed",
+    "permits/test_rendering_and_deletion.py::test_permit_continues_after_its_template_is_fixed": "TemplateRenderingFailed",
     "permits/test_attacks_after_approval.py::test_a_binding_blocked_by_a_finalizer_is_emptied": "RevocationIncomplete",
     "permits/test_remaining_access.py::test_a_role_that_gains_secrets_is_recorded_and_announced_once": "GrantsWidened",
     "permits/test_remaining_access.py::"
