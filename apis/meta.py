@@ -42,6 +42,11 @@ LINEAGE_PREFIX = f"lineage.{GROUP}/"
 LOCAL_PREFIX = f"local.{GROUP}/"
 """`true` if the permit has a local template."""
 
+ACCOUNTS_NAMESPACE = "copyhold-accounts"
+"""The namespace for the ServiceAccounts of cluster-scoped parents and permit templates."""
+ACCOUNTS_LABEL = f"{GROUP}/accounts"
+"""`true` on that namespace if an administrator has created it for Copyhold."""
+
 FAIL_SAFE_PREFIX = "copyhold-fail-safe-"  # with the UID of a permit, the name of its Job
 
 FINALIZER = f"{GROUP}/cleanup"

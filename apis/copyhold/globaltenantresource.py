@@ -8,7 +8,7 @@ from apis.copyhold.labels import LabelSelector, to_selector
 from apis.copyhold.status import GlobalResourceStatus
 from apis.intent import Identity, Intent, Scope, ScopeKind
 from apis.kind import Kind
-from apis.meta import GROUP, Manifest
+from apis.meta import ACCOUNTS_NAMESPACE, GROUP, Manifest
 from apis.rule import Rule, Ruled
 
 _WITH_TENANTS = (ScopeKind.NAMESPACE, ScopeKind.TENANT)
@@ -20,8 +20,9 @@ class Account(Ruled):
 
     name: ObjectName
     """The name of the ServiceAccount."""
-    namespace: NamespaceName
-    """The namespace of the ServiceAccount."""
+    namespace: NamespaceName = ACCOUNTS_NAMESPACE
+    """The namespace of the ServiceAccount. Every user who can run Pods there can use its permissions. No Pod runs in the
+    default namespace of this field."""
 
 
 def _no_group(spec: "GlobalTenantResourceSpec", field: str) -> bool:

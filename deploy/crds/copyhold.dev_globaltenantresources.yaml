@@ -1029,7 +1029,6 @@ spec:
                 type: object
                 required:
                 - name
-                - namespace
                 properties:
                   name:
                     description: The name of the ServiceAccount.
@@ -1037,8 +1036,10 @@ spec:
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     maxLength: 253
                   namespace:
-                    description: The namespace of the ServiceAccount.
+                    description: The namespace of the ServiceAccount. Every user who can run Pods there can use its permissions.
+                      No Pod runs in the default namespace of this field.
                     type: string
+                    default: copyhold-accounts
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                     maxLength: 63
             x-kubernetes-validations:

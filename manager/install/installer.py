@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from time import monotonic
 
 import orjson
@@ -10,8 +10,8 @@ import orjson
 from apis.crd import SELECTABLE_SINCE, crd
 from apis.intent import Family
 from apis.kind import NATIVE, Kind, kinds
-from apis.meta import GROUP, PROTECTED, TARGET_PREFIX, TENANT_LABEL, Manifest
-from apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
+from apis.meta import ACCOUNTS_NAMESPACE, GROUP, PROTECTED, TARGET_PREFIX, TENANT_LABEL, Manifest
+from apis.problems import AlreadyExists, Blocked, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.values import value_class
 from manager.admission.fallback import kind_of
@@ -21,7 +21,8 @@ from manager.admission.sync import keep
 from manager.admission.sync import remove as remove_policies
 from manager.kube.client import ApiCluster
 from manager.kube.dynamic import DynamicClient
-from manager.kube.resources import CRDS
+from manager.kube.resources import CRDS, NAMESPACES
+from policy.accounts_namespace import namespace_manifest
 
 MANAGER = f"{GROUP}/install"
 """The field manager of Copyhold's CRDs."""
@@ -50,7 +51,9 @@ async def install(
     update: bool = False,
     families: frozenset[Family] = NATIVE,
 ) -> Installed:
-    """Install the missing CRDs and policies, and wait until they take effect. `update` also updates the existing ones.
+    """Install the missing CRDs, policies and accounts namespace, and wait until they take effect.
+
+    `update` also updates the existing CRDs and policies.
 
     `namespace` is the controller's. `allowed` are ServiceAccounts as `namespace/name` (see `admission.keep`). `families` are the
     API groups to install besides the native one. Raises a Problem if a request fails.
@@ -59,6 +62,7 @@ async def install(
     created = [kind.crd_name for kind in wanted if await _apply_crd(cluster, kind, update=update)]
     for kind in wanted:
         await _until(lambda kind=kind: _is_served(cluster, kind))  # type: ignore[misc]
+    await _create_accounts_namespace(cluster)
     policy = await kind_of(cluster, POLICY)
     if policy is None:
         return Installed(tuple(created))  # the controller's webhook replaces the policies
@@ -101,6 +105,13 @@ async def _apply_crd(cluster: ApiCluster, kind: Kind, *, update: bool) -> bool:
     selectable = bool(kind.selectable) and await cluster.version() >= SELECTABLE_SINCE
     body = orjson.dumps(crd(kind, selectable=selectable))
     return (await cluster.apply(CRDS, "", kind.crd_name, body, manager=MANAGER, force=True)).created
+
+
+async def _create_accounts_namespace(cluster: ApiCluster) -> None:
+    """Create the namespace if it is missing. An existing one may belong to a team, so it never gets the label."""
+    if await cluster.get(NAMESPACES, "", ACCOUNTS_NAMESPACE, metadata=True) is None:
+        with suppress(AlreadyExists):  # another installation was faster
+            await cluster.create(NAMESPACES, "", namespace_manifest())
 
 
 async def _is_served(cluster: ApiCluster, kind: Kind) -> bool:

@@ -1,0 +1,54 @@
+"""The namespace of the platform's ServiceAccounts. It is reserved, unless a team has created a namespace of that name."""
+
+from collections.abc import Mapping
+
+from apis import capsule
+from apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, TENANT_LABEL, Manifest, Ref
+from apis.problems import Blocked, Invalid
+from apis.reasons import Reason
+
+TENANT_LABELS = (TENANT_LABEL, capsule.TENANT_LABEL)
+
+
+def namespace_manifest() -> Manifest:
+    """The namespace as an installation creates it."""
+    labels = {ACCOUNTS_LABEL: "true", "pod-security.kubernetes.io/enforce": "restricted"}
+    return {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": ACCOUNTS_NAMESPACE, "labels": labels}}
+
+
+def is_accounts_namespace(namespace: Manifest) -> bool:
+    """Whether this is the platform's namespace. Admission lets only an administrator set its label."""
+    metadata = namespace["metadata"]
+    if metadata["name"] != ACCOUNTS_NAMESPACE:
+        return False
+    labels = metadata.get("labels") or {}
+    return labels.get(ACCOUNTS_LABEL) == "true" and labels.keys().isdisjoint(TENANT_LABELS)
+
+
+def is_taken(namespaces: Mapping[str, Manifest]) -> bool:
+    """Whether another namespace has the name. Parents keep serving that one, so that an upgrade prunes nothing."""
+    found = namespaces.get(ACCOUNTS_NAMESPACE)
+    return found is not None and not is_accounts_namespace(found)
+
+
+def refusal(cause: str) -> Blocked:
+    """The problem of a ServiceAccount in a namespace that a team may control."""
+    remedy = "move its contents and delete it, so that `copyhold apply` creates it again, or name another namespace"
+    message = f"namespace {ACCOUNTS_NAMESPACE} cannot have the platform's ServiceAccounts, because {cause}: {remedy}"
+    return Blocked(Reason.ACCOUNT_REFUSED, message)
+
+
+def check_not_taken(account_namespace: str, namespaces: Mapping[str, Manifest]) -> None:
+    """Raise Blocked if a cluster-scoped parent would use a ServiceAccount of a team that has taken the name."""
+    if account_namespace == ACCOUNTS_NAMESPACE and is_taken(namespaces):
+        labels = namespaces[ACCOUNTS_NAMESPACE]["metadata"].get("labels") or {}
+        tenant_label = next((label for label in TENANT_LABELS if label in labels), None)
+        raise refusal(f"it has the label {tenant_label}" if tenant_label else f"it lacks the label {ACCOUNTS_LABEL}=true")
+
+
+def check_outside(ref: Ref, reserved: frozenset[str], source: str) -> None:
+    """Raise Invalid for a target that is the namespace, or is in it. A binding or a token there would expose all accounts."""
+    namespace = ref.name if (ref.group, ref.kind) == ("", "Namespace") else ref.namespace
+    if namespace == ACCOUNTS_NAMESPACE and namespace in reserved:
+        fault = f"namespace {namespace} is reserved for the platform's ServiceAccounts"
+        raise Invalid(Reason.FOREIGN_NAMESPACE, f"{source}: {ref}: {fault}: name another namespace")
