@@ -14,7 +14,7 @@ import orjson
 
 from apis.copyhold.tenant import KIND as TENANT
 from apis.kind import find
-from apis.meta import Key, Manifest, Ref, split_api_version, text_at
+from apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref, split_api_version, text_at
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.selector import Requirement, Selector
@@ -26,6 +26,7 @@ from manager.dryrun.builtin_kinds import VERBS, well_known
 from manager.dryrun.manifests import Found as Found
 from manager.dryrun.manifests import read as read
 from manager.kube.interfaces import Actor, Listing, Resource
+from policy.accounts_namespace import namespace_manifest
 from policy.ssa.payload import normalise
 from policy.tenancy import labels_of
 
@@ -57,7 +58,7 @@ class Folder:
             self.written[key] = item
             self._objects[key] = manifest
         for space in sorted({key.namespace for key in self._objects} - {""}):
-            implied = Found({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": space}}, "")
+            implied = Found(_implied_namespace(space), "")
             self._objects.setdefault(Key("", "Namespace", "", space), self._with_server_fields(implied))
 
     def _with_server_fields(self, found: Found) -> Manifest:
@@ -157,6 +158,13 @@ class Folder:
             place = f"apis/{resource.api_version}" if resource.group else f"api/{resource.version}"
             schema = {**stated, "properties": properties, "x-kubernetes-group-version-kind": names}
             yield place, (f"{resource.group}.{resource.kind}", schema)
+
+
+def _implied_namespace(name: str) -> Manifest:
+    """A namespace that the files only refer to. An installation creates that of the ServiceAccounts, with its label."""
+    if name == ACCOUNTS_NAMESPACE:
+        return namespace_manifest()
+    return {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}
 
 
 def _uid(key: Key) -> str:

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from apis.meta import Manifest, Ref
+from apis.meta import ACCOUNTS_NAMESPACE, Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.selector import Requirement, Selector
@@ -18,6 +18,7 @@ from manager.dryrun.folder import Folder, Found, openapi, read, selector_of
 from manager.dryrun.overlay import Overlay, apply_file
 from manager.kube.interfaces import Resource
 from manager.render.coercion import Schemas
+from policy.accounts_namespace import is_accounts_namespace
 from policy.plan.placement import NEEDED_VERBS
 from tests.support.api import Api
 
@@ -133,6 +134,13 @@ async def test_objects_in_the_files_exist_with_a_uid_and_a_resource_version() ->
     assert [item["metadata"]["name"] for item in listed.items] == ["settings"]
     spaces = await world.list(await world.resource("v1", "Namespace"))
     assert [item["metadata"]["labels"] for item in spaces.items] == [{"kubernetes.io/metadata.name": "solar-dev"}]
+
+
+@pytest.mark.parametrize("declared", [False, True], ids=["implied", "declared without the label"])
+async def test_an_implied_accounts_namespace_is_that_of_the_platform(declared: bool) -> None:
+    world = folder(config_map(namespace=ACCOUNTS_NAMESPACE), *([namespace(ACCOUNTS_NAMESPACE)] if declared else []))
+    [found] = (await world.list(await world.resource("v1", "Namespace"))).items
+    assert is_accounts_namespace(found) is not declared
 
 
 async def test_generated_uids_are_deterministic() -> None:
