@@ -4,9 +4,7 @@ metadata:
   name: proxy-settings
 spec:
   scope: None
-  serviceAccount:
-    name: platform
-    namespace: orbit
+  serviceAccount: {name: adopter}
   resources:
   - name: proxy
     policy:

@@ -6,9 +6,7 @@ spec:
   tenantSelector:
     matchLabels:
       alerts: standard
-  serviceAccount:
-    name: distributor
-    namespace: alerting
+  serviceAccount: {name: alert-rules}
   resources:
   # Prometheus evaluates the braces in this group, so Copyhold must not.
   - name: rules

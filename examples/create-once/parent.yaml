@@ -6,9 +6,7 @@ spec:
   tenantSelector:
     matchLabels:
       starter: "yes"
-  serviceAccount:
-    name: starter
-    namespace: nova-platform
+  serviceAccount: {name: starter}
   resources:
   - name: starter
     policy:

@@ -6,9 +6,7 @@ spec:
   tenantSelector:
     matchLabels:
       images: platform
-  serviceAccount:
-    name: distributor
-    namespace: images
+  serviceAccount: {name: default-pull-secret}
   resources:
   - name: secret
     namespacedItems:

@@ -5,7 +5,7 @@ metadata:
 spec:
   tenantSelector:
     matchLabels: {budgets: platform}
-  serviceAccount: {name: budgets, namespace: vega-platform}
+  serviceAccount: {name: budgets}
   resources:
   - forEach:
       apiVersion: apps/v1

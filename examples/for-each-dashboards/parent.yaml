@@ -5,7 +5,7 @@ metadata:
 spec:
   tenantSelector:
     matchLabels: {dashboards: platform}
-  serviceAccount: {name: dashboards, namespace: draco-platform}
+  serviceAccount: {name: dashboards}
   resources:
   - forEach:
       apiVersion: v1

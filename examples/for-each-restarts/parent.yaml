@@ -5,7 +5,7 @@ metadata:
 spec:
   tenantSelector:
     matchLabels: {restarts: platform}
-  serviceAccount: {name: restarts, namespace: lyra-platform}
+  serviceAccount: {name: restarts}
   resources:
   - namespacedItems:
     - apiVersion: v1

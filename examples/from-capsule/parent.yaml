@@ -8,7 +8,7 @@ spec:
       region: coast
   serviceAccount:
     name: replicator
-    namespace: replication
+    namespace: copyhold-accounts
   resources:
   - policy:
       protect: true

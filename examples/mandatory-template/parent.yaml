@@ -7,9 +7,7 @@ spec:
   tenantSelector:
     matchLabels:
       pull-secret: mandatory
-  serviceAccount:
-    name: mandator
-    namespace: meadow
+  serviceAccount: {name: mandator}
   resources:
   - name: pull-secret
     namespaceSelector:

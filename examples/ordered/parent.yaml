@@ -4,9 +4,7 @@ metadata:
   name: schema
 spec:
   scope: None
-  serviceAccount:
-    name: builder
-    namespace: depot
+  serviceAccount: {name: builder}
   resources:
   - name: schema
     targets:
@@ -26,9 +24,7 @@ spec:
   scope: None
   dependsOn:
   - name: schema
-  serviceAccount:
-    name: builder
-    namespace: depot
+  serviceAccount: {name: builder}
   resources:
   - name: application
     targets:

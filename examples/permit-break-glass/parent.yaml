@@ -4,9 +4,7 @@ metadata:
   name: break-glass
 spec:
   description: Emergency access for the group break-glass. It needs no reviewer, and the reason must name an incident.
-  impersonation:
-    name: permit-runner
-    namespace: payments-runners
+  impersonation: {name: permit-break-glass}
   namespaceSelectors:
   - matchLabels:
       kubernetes.io/metadata.name: payments

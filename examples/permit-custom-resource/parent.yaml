@@ -4,9 +4,7 @@ metadata:
   name: database-operator
 spec:
   description: Access to the databases of one team.
-  impersonation:
-    name: permit-runner
-    namespace: library-runners
+  impersonation: {name: permit-custom-resource}
   namespaceSelectors:
   - matchLabels:
       kubernetes.io/metadata.name: library

@@ -4,9 +4,7 @@ metadata:
   name: rotate
 spec:
   description: Generate a new key. The key stays when the permit ends.
-  impersonation:
-    name: permit-runner
-    namespace: mint-runners
+  impersonation: {name: permit-key-rotation}
   namespaceSelectors:
   - matchLabels:
       kubernetes.io/metadata.name: mint

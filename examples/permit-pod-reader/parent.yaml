@@ -4,9 +4,7 @@ metadata:
   name: pod-reader
 spec:
   description: Read Pods and their logs during an incident.
-  impersonation:
-    name: permit-runner
-    namespace: shop-runners
+  impersonation: {name: permit-pod-reader}
   namespaceSelectors:
   - matchLabels:
       kubernetes.io/metadata.name: shop

@@ -4,9 +4,7 @@ metadata:
   name: secret-reader
 spec:
   description: Read named Secrets, after two members of the group security have approved.
-  impersonation:
-    name: permit-runner
-    namespace: ledger-runners
+  impersonation: {name: permit-two-person}
   namespaceSelectors:
   - matchLabels:
       kubernetes.io/metadata.name: ledger

@@ -4,9 +4,7 @@ metadata:
   name: maintenance
 spec:
   description: Scale Deployments during a maintenance window.
-  impersonation:
-    name: permit-runner
-    namespace: warehouse-runners
+  impersonation: {name: permit-window}
   namespaceSelectors:
   - matchLabels:
       kubernetes.io/metadata.name: warehouse

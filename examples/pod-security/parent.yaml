@@ -6,9 +6,7 @@ spec:
   tenantSelector:
     matchLabels:
       pod-security: restricted
-  serviceAccount:
-    name: distributor
-    namespace: baseline
+  serviceAccount: {name: pod-security}
   resources:
   - name: labels
     policy:

@@ -4,9 +4,7 @@ metadata:
   name: vault-rules
 spec:
   scope: None
-  serviceAccount:
-    name: keeper
-    namespace: vault
+  serviceAccount: {name: keeper}
   resources:
   - name: rules
     policy:

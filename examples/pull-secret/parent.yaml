@@ -6,9 +6,7 @@ spec:
   tenantSelector:
     matchLabels:
       registry: shared
-  serviceAccount:
-    name: copier
-    namespace: registry
+  serviceAccount: {name: copier}
   resources:
   - name: registry
     namespacedItems:

@@ -6,9 +6,7 @@ spec:
   tenantSelector:
     matchLabels:
       plan: gold
-  serviceAccount:
-    name: distributor
-    namespace: platform
+  serviceAccount: {name: distributor}
   resources:
   - name: quota
     targets:

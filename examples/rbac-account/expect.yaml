@@ -11,7 +11,7 @@ steps:
     - apiVersion: copyhold.dev/v1alpha1
       kind: TenantResource
       metadata: {name: members, namespace: crew}
-      status: {serviceAccount: {namespace: crew, name: deployer}}
+      status: {serviceAccount: {namespace: crew, name: copyhold-runner}}
 
 - title: a user adds a permission that the ServiceAccount lacks
   edit:
@@ -47,7 +47,7 @@ steps:
   edit:
     apiVersion: rbac.authorization.k8s.io/v1
     kind: Role
-    metadata: {name: deployer, namespace: crew}
+    metadata: {name: copyhold-runner, namespace: crew}
     rules:
     - {apiGroups: [rbac.authorization.k8s.io], resources: [roles, rolebindings], verbs: [get, create, patch, delete]}
     - {apiGroups: [""], resources: [pods, secrets], verbs: [get, list, watch]}

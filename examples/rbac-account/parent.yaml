@@ -4,8 +4,7 @@ metadata:
   name: members
   namespace: crew
 spec:
-  serviceAccount:
-    name: deployer
+  serviceAccount: {name: copyhold-runner}
   resources:
   - name: readers
     targets:

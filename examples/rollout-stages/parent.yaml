@@ -4,9 +4,7 @@ metadata:
   name: store
 spec:
   scope: AllNamespaces
-  serviceAccount:
-    name: store
-    namespace: store-platform
+  serviceAccount: {name: store}
   rollout:
     revert: Immediate
     stages:

@@ -4,9 +4,7 @@ metadata:
   name: limits
 spec:
   scope: AllNamespaces
-  serviceAccount:
-    name: limits
-    namespace: platform
+  serviceAccount: {name: limits}
   rollout:
     revert: Immediate
     canary:

@@ -4,9 +4,7 @@ metadata:
   name: session-key
 spec:
   scope: None
-  serviceAccount:
-    name: locksmith
-    namespace: locks
+  serviceAccount: {name: locksmith}
   resources:
   - name: key
     policy:

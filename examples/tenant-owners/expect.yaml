@@ -7,7 +7,7 @@ steps:
     - {as: alice, verb: create, resource: configmaps, namespace: harbor-dev}
     - &prod {as: alice, verb: create, resource: configmaps, namespace: harbor-prod}
     - {as: "system:serviceaccount:harbor-dev:deployer", verb: create, resource: configmaps, namespace: harbor-prod}
-    cannot: {as: alice, verb: create, resource: configmaps, namespace: owners-platform}
+    cannot: {as: alice, verb: create, resource: configmaps, namespace: default}
 
 - title: bob replaces the other owners
   edit:

@@ -3,9 +3,7 @@ kind: GlobalTenantResource
 metadata:
   name: tenant-owners
 spec:
-  serviceAccount:
-    name: owner-binder
-    namespace: owners-platform
+  serviceAccount: {name: owner-binder}
   tenantSelector:
     matchLabels:
       bind-owners: "true"

@@ -1,11 +1,13 @@
 """Every folder of examples/ does what its expect.yaml says, on the embedded cluster and on a real server."""
 
+from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from apis.copyhold.duration import seconds
+from apis.meta import ACCOUNTS_NAMESPACE
 from manager.examples.example import Example, example
 from manager.examples.runner import RunOptions, run
 from manager.examples.script import ScriptStep
@@ -40,6 +42,15 @@ async def test_example_passes_its_steps(server: Access, api: Api, family_crds: o
         api.create(role).expect(201, 409)
     result = await run(unhurried(example(folder)), endpoint(server), RunOptions(leaving=scaled(75)))
     assert [f"{step.title}: {step.failure}" for step in result.steps if step.failure] == []
+
+
+@pytest.mark.e2e
+def test_examples_share_the_accounts_namespace_without_a_conflict() -> None:
+    """An example deletes the objects that it declares, and several examples can run on one cluster."""
+    examples = [example(folder) for folder in FOLDERS]
+    assert [read.title for read in examples if ACCOUNTS_NAMESPACE in read.namespaces] == []
+    shared = Counter(ref for read in examples for ref in read.makes() if ref.namespace == ACCOUNTS_NAMESPACE)
+    assert set(shared.values()) == {1}, shared
 
 
 @pytest.mark.e2e

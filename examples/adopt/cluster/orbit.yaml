@@ -15,13 +15,13 @@ data:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: platform
-  namespace: orbit
+  name: adopter
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: platform
+  name: adopter
   namespace: orbit
 rules:
 - apiGroups: [""]
@@ -31,13 +31,13 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: platform
+  name: adopter
   namespace: orbit
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: platform
+  name: adopter
 subjects:
 - kind: ServiceAccount
-  name: platform
-  namespace: orbit
+  name: adopter
+  namespace: copyhold-accounts

@@ -1,13 +1,8 @@
 apiVersion: v1
-kind: Namespace
-metadata:
-  name: alerting
----
-apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: distributor
-  namespace: alerting
+  name: alert-rules
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -28,5 +23,5 @@ roleRef:
   name: alerting-distributor
 subjects:
 - kind: ServiceAccount
-  name: distributor
-  namespace: alerting
+  name: alert-rules
+  namespace: copyhold-accounts

@@ -17,15 +17,10 @@ metadata:
     copyhold.dev/tenant: nova
 ---
 apiVersion: v1
-kind: Namespace
-metadata:
-  name: nova-platform
----
-apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: starter
-  namespace: nova-platform
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -47,4 +42,4 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: starter
-  namespace: nova-platform
+  namespace: copyhold-accounts

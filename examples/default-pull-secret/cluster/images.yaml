@@ -6,8 +6,8 @@ metadata:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: distributor
-  namespace: images
+  name: default-pull-secret
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -28,8 +28,8 @@ roleRef:
   name: images-distributor
 subjects:
 - kind: ServiceAccount
-  name: distributor
-  namespace: images
+  name: default-pull-secret
+  namespace: copyhold-accounts
 ---
 apiVersion: v1
 kind: Secret

@@ -1,18 +1,13 @@
 apiVersion: v1
-kind: Namespace
-metadata:
-  name: vega-platform
----
-apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: budgets
-  namespace: vega-platform
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: vega-platform-budgets
+  name: vega-budgets
 rules:
 - apiGroups: [apps]
   resources: [deployments]
@@ -24,12 +19,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: vega-platform-budgets
+  name: vega-budgets
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: vega-platform-budgets
+  name: vega-budgets
 subjects:
 - kind: ServiceAccount
   name: budgets
-  namespace: vega-platform
+  namespace: copyhold-accounts

@@ -7,7 +7,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: restarts
-  namespace: lyra-platform
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -32,7 +32,7 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: restarts
-  namespace: lyra-platform
+  namespace: copyhold-accounts
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -15,8 +15,3 @@ metadata:
   name: tidal-dev
   labels:
     capsule.clastix.io/tenant: tidal
----
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: replication

@@ -7,7 +7,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: mandator
-  namespace: meadow
+  namespace: copyhold-accounts
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -36,7 +36,7 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: mandator
-  namespace: meadow
+  namespace: copyhold-accounts
 ---
 # The instances may only create Secrets.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -15,7 +15,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: builder
-  namespace: depot
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -39,4 +39,4 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: builder
-  namespace: depot
+  namespace: copyhold-accounts

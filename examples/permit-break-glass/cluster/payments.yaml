@@ -22,17 +22,12 @@ spec:
       - name: checkout
         image: registry.example.com/checkout:1.4
 ---
-# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner lives in another namespace.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: payments-runners
----
+# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner is in copyhold-accounts.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: permit-runner
-  namespace: payments-runners
+  name: permit-break-glass
+  namespace: copyhold-accounts
 ---
 # The verb bind lets the runner grant this one role.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -60,5 +55,5 @@ roleRef:
   name: permit-runner
 subjects:
 - kind: ServiceAccount
-  name: permit-runner
-  namespace: payments-runners
+  name: permit-break-glass
+  namespace: copyhold-accounts

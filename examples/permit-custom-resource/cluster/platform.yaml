@@ -30,17 +30,12 @@ kind: Namespace
 metadata:
   name: library
 ---
-# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner lives in another namespace.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: library-runners
----
+# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner is in copyhold-accounts.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: permit-runner
-  namespace: library-runners
+  name: permit-custom-resource
+  namespace: copyhold-accounts
 ---
 # Kubernetes lets the runner grant only the permissions that it has itself.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -67,5 +62,5 @@ roleRef:
   name: permit-runner
 subjects:
 - kind: ServiceAccount
-  name: permit-runner
-  namespace: library-runners
+  name: permit-custom-resource
+  namespace: copyhold-accounts

@@ -13,17 +13,12 @@ metadata:
 stringData:
   key: example-initial-key
 ---
-# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner lives in another namespace.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: mint-runners
----
+# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner is in copyhold-accounts.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: permit-runner
-  namespace: mint-runners
+  name: permit-key-rotation
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -46,5 +41,5 @@ roleRef:
   name: permit-runner
 subjects:
 - kind: ServiceAccount
-  name: permit-runner
-  namespace: mint-runners
+  name: permit-key-rotation
+  namespace: copyhold-accounts

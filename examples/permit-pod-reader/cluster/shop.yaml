@@ -3,17 +3,12 @@ kind: Namespace
 metadata:
   name: shop
 ---
-# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner lives in another namespace.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: shop-runners
----
+# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner is in copyhold-accounts.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: permit-runner
-  namespace: shop-runners
+  name: permit-pod-reader
+  namespace: copyhold-accounts
 ---
 # Kubernetes lets the runner grant only the permissions that it has itself.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -40,5 +35,5 @@ roleRef:
   name: permit-runner
 subjects:
 - kind: ServiceAccount
-  name: permit-runner
-  namespace: shop-runners
+  name: permit-pod-reader
+  namespace: copyhold-accounts

@@ -19,17 +19,12 @@ metadata:
 stringData:
   key: example-key
 ---
-# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner lives in another namespace.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: ledger-runners
----
+# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner is in copyhold-accounts.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: permit-runner
-  namespace: ledger-runners
+  name: permit-two-person
+  namespace: copyhold-accounts
 ---
 # Kubernetes lets the runner grant only the permissions that it has itself.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -56,5 +51,5 @@ roleRef:
   name: permit-runner
 subjects:
 - kind: ServiceAccount
-  name: permit-runner
-  namespace: ledger-runners
+  name: permit-two-person
+  namespace: copyhold-accounts

@@ -3,17 +3,12 @@ kind: Namespace
 metadata:
   name: warehouse
 ---
-# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner lives in another namespace.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: warehouse-runners
----
+# A user with `edit` can impersonate every ServiceAccount of the namespace, so the runner is in copyhold-accounts.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: permit-runner
-  namespace: warehouse-runners
+  name: permit-window
+  namespace: copyhold-accounts
 ---
 # Kubernetes lets the runner grant only the permissions that it has itself.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -40,8 +35,8 @@ roleRef:
   name: permit-runner
 subjects:
 - kind: ServiceAccount
-  name: permit-runner
-  namespace: warehouse-runners
+  name: permit-window
+  namespace: copyhold-accounts
 ---
 # The permissions for maintenance. Only permits bind this Role.
 apiVersion: rbac.authorization.k8s.io/v1

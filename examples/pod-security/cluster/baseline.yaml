@@ -1,13 +1,8 @@
 apiVersion: v1
-kind: Namespace
-metadata:
-  name: baseline
----
-apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: distributor
-  namespace: baseline
+  name: pod-security
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -28,5 +23,5 @@ roleRef:
   name: baseline-distributor
 subjects:
 - kind: ServiceAccount
-  name: distributor
-  namespace: baseline
+  name: pod-security
+  namespace: copyhold-accounts

@@ -7,7 +7,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: keeper
-  namespace: vault
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -31,7 +31,7 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: keeper
-  namespace: vault
+  namespace: copyhold-accounts
 - apiGroup: rbac.authorization.k8s.io
   kind: User
   name: alice

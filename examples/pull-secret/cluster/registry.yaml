@@ -7,7 +7,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: copier
-  namespace: registry
+  namespace: copyhold-accounts
 ---
 apiVersion: v1
 kind: Secret
@@ -40,4 +40,4 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: copier
-  namespace: registry
+  namespace: copyhold-accounts

@@ -1,13 +1,8 @@
 apiVersion: v1
-kind: Namespace
-metadata:
-  name: platform
----
-apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: distributor
-  namespace: platform
+  namespace: copyhold-accounts
 ---
 # Copyhold impersonates this ServiceAccount, so the GlobalTenantResource has only these permissions.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -33,4 +28,4 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: distributor
-  namespace: platform
+  namespace: copyhold-accounts

@@ -17,13 +17,13 @@ metadata:
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: deployer
+  name: copyhold-runner
   namespace: crew
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: deployer
+  name: copyhold-runner
   namespace: crew
 rules:
 - apiGroups: [rbac.authorization.k8s.io]
@@ -36,13 +36,13 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: deployer
+  name: copyhold-runner
   namespace: crew
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: deployer
+  name: copyhold-runner
 subjects:
 - kind: ServiceAccount
-  name: deployer
+  name: copyhold-runner
   namespace: crew

@@ -24,7 +24,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: store
-  namespace: store-platform
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -47,4 +47,4 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: store
-  namespace: store-platform
+  namespace: copyhold-accounts

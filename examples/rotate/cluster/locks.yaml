@@ -7,7 +7,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: locksmith
-  namespace: locks
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -31,4 +31,4 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: locksmith
-  namespace: locks
+  namespace: copyhold-accounts

@@ -1,13 +1,8 @@
 apiVersion: v1
-kind: Namespace
-metadata:
-  name: owners-platform
----
-apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: owner-binder
-  namespace: owners-platform
+  namespace: copyhold-accounts
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -34,4 +29,4 @@ roleRef:
 subjects:
 - kind: ServiceAccount
   name: owner-binder
-  namespace: owners-platform
+  namespace: copyhold-accounts

@@ -57,7 +57,8 @@ def test_the_example_is_the_output_of_the_command() -> None:
     expected: list[Manifest] = [
         one for name in ("parent.yaml", "cluster/rbac.yaml") for one in yaml.safe_load_all((folder / name).read_text())
     ]
-    assert printed(import_capsule("--rbac", "--service-account", "replication/replicator", documents=[source])) == expected
+    result = import_capsule("--rbac", "--service-account", "copyhold-accounts/replicator", documents=[source])
+    assert printed(result) == expected
 
 
 @pytest.mark.parametrize(
