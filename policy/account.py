@@ -4,6 +4,8 @@ from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 
 from apis.intent import Family, Identity, Intent
+from apis.kind import Parent
+from apis.meta import ACCOUNTS_NAMESPACE, text_at
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.values import value_class
@@ -94,6 +96,30 @@ def by_family(template: Identity | None, template_v2: Identity | None) -> dict[F
     """The shared ServiceAccounts of Template Operator's API groups."""
     given = {Family.V1: template, Family.LEGACY: template, Family.V2: template_v2}
     return {family: account for family, account in given.items() if account is not None}
+
+
+def named_account(subject: Parent) -> Identity | None:
+    """The ServiceAccount in the spec of a cluster-scoped parent or permit template, even if the rest of it is invalid."""
+    path = ("spec", account_field(subject))
+    name, namespace = (text_at(subject.object, *path, part) for part in ("name", "namespace"))
+    return Identity(namespace or ACCOUNTS_NAMESPACE, name) if name and not subject.namespace else None
+
+
+def account_field(subject: Parent) -> str:
+    """The field of the spec that names the ServiceAccount."""
+    return "impersonation" if subject.kind.lower is None else "serviceAccount"
+
+
+def exposure(subject: Parent, owners: Mapping[str, str]) -> str:
+    """The warning for a cluster-scoped subject whose ServiceAccount a tenant can use, or "". `owners` is `Tenancy.owner`."""
+    named = named_account(subject)
+    if named is None or named.namespace not in owners:
+        return ""
+    field_path = f"spec.{account_field(subject)}.namespace"
+    return (
+        f"ServiceAccount {named.namespace}/{named.name} is in a namespace of Tenant {owners[named.namespace]}, whose users can "
+        f"use its permissions: remove {field_path} and run `copyhold apply`, which creates one in {ACCOUNTS_NAMESPACE}"
+    )
 
 
 def account_of(user: str) -> Identity | None:

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 
 from apis import capsule
+from apis.intent import Identity
 from apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, TENANT_LABEL, Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
@@ -31,19 +32,21 @@ def is_taken(namespaces: Mapping[str, Manifest]) -> bool:
     return found is not None and not is_accounts_namespace(found)
 
 
-def refusal(cause: str) -> Blocked:
-    """The problem of a ServiceAccount in a namespace that a team may control."""
-    remedy = "move its contents and delete it, so that `copyhold apply` creates it again, or name another namespace"
+def refusal(cause: str, otherwise: str) -> Blocked:
+    """The problem of a ServiceAccount in a namespace that a team may control. `otherwise` is the remedy if none does."""
+    remedy = f"if a team has created it, move its contents and delete it; otherwise {otherwise}"
     message = f"namespace {ACCOUNTS_NAMESPACE} cannot have the platform's ServiceAccounts, because {cause}: {remedy}"
     return Blocked(Reason.ACCOUNT_REFUSED, message)
 
 
-def check_not_taken(account_namespace: str, namespaces: Mapping[str, Manifest]) -> None:
-    """Raise Blocked if a cluster-scoped parent would use a ServiceAccount of a team that has taken the name."""
-    if account_namespace == ACCOUNTS_NAMESPACE and is_taken(namespaces):
-        labels = namespaces[ACCOUNTS_NAMESPACE]["metadata"].get("labels") or {}
-        tenant_label = next((label for label in TENANT_LABELS if label in labels), None)
-        raise refusal(f"it has the label {tenant_label}" if tenant_label else f"it lacks the label {ACCOUNTS_LABEL}=true")
+def taken_refusal(account: Identity | None, namespaces: Mapping[str, Manifest]) -> Blocked | None:
+    """The problem of a cluster-scoped parent with this ServiceAccount, if a team has taken the name of the namespace."""
+    if account is None or account.namespace != ACCOUNTS_NAMESPACE or not is_taken(namespaces):
+        return None
+    labels = namespaces[ACCOUNTS_NAMESPACE]["metadata"].get("labels") or {}
+    if tenant_label := next((label for label in TENANT_LABELS if label in labels), None):
+        return refusal(f"it has the label {tenant_label}", "remove that label")
+    return refusal(f"it lacks the label {ACCOUNTS_LABEL}=true", "add that label")
 
 
 def check_outside(ref: Ref, reserved: frozenset[str], source: str) -> None:

@@ -15,6 +15,7 @@ from apis.reasons import Reason
 from apis.record import SHARED
 from apis.selector import Selector
 from apis.values import value_class
+from policy.accounts_namespace import is_accounts_namespace
 from policy.platforms import matches_any
 
 NAME_LABEL = "kubernetes.io/metadata.name"
@@ -126,7 +127,7 @@ def tenancy(tenants: Iterable[tuple[Manifest, Selector]], namespaces: Iterable[M
     for tenant, selector in by_age:
         name = tenant["metadata"]["name"]
         for space, manifest in spaces.items():
-            if not selector.matches(labels_of(manifest)):
+            if is_accounts_namespace(manifest) or not selector.matches(labels_of(manifest)):
                 continue
             if space in owner:
                 claimed.setdefault(name, []).append(space)
@@ -199,8 +200,8 @@ class Selection:
 def select(intent: Intent, world: Tenancy, *, reserved: frozenset[str] = frozenset()) -> Selection:
     """The units of a scope.
 
-    No scope includes a `reserved` namespace (the controller's own). A `kube-*` namespace is a unit only if a group of a
-    GlobalTenantResource names it exactly.
+    No scope includes a `reserved` namespace: the controller's, and that of the platform's ServiceAccounts. A `kube-*` namespace
+    is a unit only if a group of a GlobalTenantResource names it exactly.
     Raises Blocked(NoTenant) for a TenantResource in a namespace without a tenant, Unavailable if the parent's namespace is not
     cached yet, and Blocked(TenantsUnknown) if the scope needs Tenants that cannot be listed.
     """

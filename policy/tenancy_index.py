@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from apis import capsule
 from apis.meta import Manifest
 from apis.selector import Selector
+from policy.accounts_namespace import is_accounts_namespace
 from policy.indexes import Index, Label, label_terms, selector_terms
 from policy.platforms import matches_any
 from policy.tenancy import SYSTEM_PREFIX, Tenancy, TenantSource, age, is_owned_by, labels_of, selects_tenant, terminating
@@ -71,6 +72,8 @@ class TenancyIndex:
             self._members.remove(former, namespace)
         for loser in self._losers.pop(namespace, ()):
             self._claimed.remove(loser, namespace)
+        if namespace in self._namespaces and is_accounts_namespace(self._namespaces[namespace]):
+            return
         candidates = self._tenants_by_selector.find(self._namespaces_by_label.terms(namespace))
         matching = (name for name in candidates if self._selectors[name].matches(labels_of(self._namespaces[namespace])))
         if self._source is TenantSource.CAPSULE:

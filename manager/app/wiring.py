@@ -26,6 +26,7 @@ from manager.permits.controller.revoke import revoke
 from manager.permits.controller.standby import PermitStandby
 from manager.permits.controller.template_status import PermitTemplateLoop
 from manager.reconcile.context import Observer, Reconciler
+from manager.reconcile.planning.plan_context import NO_UNIT
 from manager.reconcile.reconciler import ResourceReconciler
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
@@ -66,7 +67,7 @@ class WiredController(Controller):
         tasks: list[Callable[[], Coroutine[Any, Any, None]]] = [
             lambda: sweeping(cluster, self.index, cache, elector, permits, swept)
         ]
-        self._roles = GeneratedRoleLoop(*common)
+        self._roles = GeneratedRoleLoop(*common, lambda uid: self.queue.add(uid, {NO_UNIT}))
         listeners = Listeners(parent_changed=self._roles.parent_changed)
         status_loops: list[StatusLoop[Any]] = [self._roles]
         if options.keeps and options.tenants is TenantSource.COPYHOLD:

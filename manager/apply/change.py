@@ -7,14 +7,15 @@ from dataclasses import field, replace
 
 from apis.intent import Identity
 from apis.kind import Parent, find
-from apis.meta import RBAC, Key, Manifest, Ref
+from apis.meta import ACCOUNTS_NAMESPACE, RBAC, Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
-from manager.apply.checks import check_grants, check_tools, check_writes, definition_of
+from manager.apply.accounts import check_new_accounts, check_users, namespace_writes
+from manager.apply.checks import check_grants, check_role_tools, check_tools, check_writes, definition_of
 from manager.apply.ordering import await_controller, check_order
 from manager.apply.readers import PendingDryRun, UserView
-from manager.apply.roles import generated_roles, role_writes, write_role
+from manager.apply.roles import generated_roles, role_writes, wanted_roles, write_role
 from manager.apply.session import Forecast, Session, forecast
 from manager.apply.writes import Write, apply
 from manager.dryrun.folder import Folder
@@ -24,8 +25,8 @@ from manager.dryrun.partial_change import GivenObjects
 from manager.inspect.inputs import copyhold_objects
 from manager.inspect.planner import Planner
 from manager.inspect.rbac import rbac, takes
-from manager.kube.resources import RBAC_RESOURCES, SERVICE_ACCOUNTS
-from policy.apply.grants import Objects, belongs_to, gained, interim_roles, is_generated
+from manager.kube.resources import SERVICE_ACCOUNTS
+from policy.apply.grants import Objects, belongs_to, gained, interim_roles, is_elsewhere, is_generated
 from policy.apply.ordering import Order, in_order, predecessors
 from policy.rbac.needs import RoleScope
 from policy.tenancy import terminating
@@ -45,7 +46,7 @@ class RoleChange:
     interim: Objects = field(default_factory=dict)
     wanted: Objects = field(default_factory=dict)
     writes: Sequence[Write] = ()
-    accounts: Sequence[Write] = ()  # the new ServiceAccounts
+    accounts: Sequence[Write] = ()  # the new ServiceAccounts, after their namespace if that is missing
     warnings: Sequence[str] = ()
 
 
@@ -117,13 +118,19 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     files = Folder(found)
     planner = session.planner_for(parents, files)
     objects = [write for item in found if (write := await _file_write(session, planner, files, item))]
+    if not force:
+        await check_new_accounts(session, planner, parents)
     with offering_skip():
         roles = RoleChange() if scope is None else await _role_change(session, planner, parents, scope)
         await check_grants(session.cluster, roles.writes, roles.interim)
+    holders = gained(roles.live, roles.interim)
     if not force:
-        check_tools({write.key: write.live for write in (*objects, *roles.writes) if write.live})
+        check_tools({write.key: write.live for write in objects if write.live})
+        check_role_tools({write.key: write.live for write in roles.writes if write.live})
+        unchecked = await check_users(session, sorted(each.name for each in holders if each.namespace == ACCOUNTS_NAMESPACE))
+        roles = replace(roles, warnings=[*roles.warnings, *unchecked])
 
-    pending = {Identity(holder.namespace, holder.name).user for holder in gained(roles.live, roles.interim)}
+    pending = {Identity(holder.namespace, holder.name).user for holder in holders}
     planner = replace(planner, reader=UserView(planner.reader, pending=pending))
     planner = replace(planner, preview=PendingDryRun(session.cluster, planner, files, pending))
     before = UserView(session.planner_for(parents).reader, pending=pending)
@@ -131,7 +138,8 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     change = Change(parents, objects, roles, await forecast(planner, parents))
     _check_specs(change)
     check_order(change.forecast, objects)
-    await check_writes(session.cluster, change.writes)
+    in_teams = {write.key for write in roles.writes if is_elsewhere(write.key)}  # their failure stops nothing
+    await check_writes(session.cluster, [write for write in change.writes if write.key not in in_teams])
     return change
 
 
@@ -171,28 +179,26 @@ async def _file_write(session: Session, planner: Planner, files: Folder, item: F
 
 async def _role_change(session: Session, planner: Planner, parents: Sequence[Parent], scope: RoleScope) -> RoleChange:
     output = await rbac(planner, [parent.ref for parent in parents], scope)
-    wanted = {key: manifest for key, manifest in output.objects.items() if key.group == RBAC}
-    live = await generated_roles(session, parents, {key.namespace for key in wanted})
-    for key in sorted(wanted.keys() - live.keys()):
-        if await planner.reader.get(RBAC_RESOURCES[key.kind], key.namespace, key.name, metadata=True):
-            remedy = "delete or rename it, or add --skip-rbac"
-            raise Blocked(Reason.FOREIGN, f"{key} exists, and lacks the label of a generated object: {remedy}")
-    interim = interim_roles(live, wanted)
+    found = await generated_roles(session, parents, output.objects.keys())
+    live = found.own
+    wanted = await wanted_roles(planner.reader, output, live)
+    interim = wanted.writable(interim_roles(live, wanted.objects))
     accounts = [
         Write(SERVICE_ACCOUNTS, manifest, None)
         for key, manifest in output.objects.items()
-        if key not in wanted and not await planner.reader.get(SERVICE_ACCOUNTS, key.namespace, key.name, metadata=True)
+        if key.group != RBAC and not await planner.reader.get(SERVICE_ACCOUNTS, key.namespace, key.name, metadata=True)
     ]
     for account in accounts:  # an existing one may have hand-written roles
         if gap := output.gaps.get(Identity(account.key.namespace, account.key.name)):
             raise Invalid(Reason.INVALID, gap)
     # The notes do not apply: the command deletes obsolete roles, and its plan names what is unknown.
-    warnings = list(dict.fromkeys(output.warnings))
-    return RoleChange(live, live | interim, wanted, role_writes(live, interim), accounts, warnings)
+    warnings = list(dict.fromkeys([*output.warnings, *found.warnings, *wanted.warnings]))
+    accounts = [*await namespace_writes(planner, accounts), *accounts]
+    return RoleChange(live, {**live, **interim}, wanted.objects, role_writes(live, interim), accounts, warnings)
 
 
-async def write_change(session: Session, change: Change) -> list[Parent]:
-    """Apply all objects, and return the stored parents. Raises API errors."""
+async def write_change(session: Session, change: Change, warnings: list[str]) -> list[Parent]:
+    """Apply all objects, and return the stored parents. Adds to the `warnings`. Raises API errors."""
     stored: dict[Key, Manifest] = {}
     orders, seen = change.orders, set[Key]()
     for write in change.writes:
@@ -202,7 +208,7 @@ async def write_change(session: Session, change: Change) -> list[Parent]:
             await await_controller(session, [parent for parent in change.parents if parent.ref.key in earlier], write.key)
             seen |= earlier
         if write.key in change.roles.wanted:
-            await write_role(session, write)
+            await write_role(session, write, warnings)
         else:
             stored[write.key] = await _apply_when_served(session, write)
     parents = []

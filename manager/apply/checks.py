@@ -10,7 +10,7 @@ from manager.kube.interfaces import Cluster, Resource
 from manager.kube.permissions import REVIEW, is_allowed
 from manager.kube.resources import RBAC_RESOURCES
 from policy.apply.field_managers import deploying_tool
-from policy.apply.grants import Objects, role_of
+from policy.apply.grants import Objects, is_elsewhere, role_of
 from policy.rbac.permissions import BINDINGS, Permission, permissions_of
 
 
@@ -20,6 +20,11 @@ def check_tools(objects: Objects) -> None:
         if tool := deploying_tool(live):
             remedy = f"make the change in the source from which {tool} deploys it, or add --force"
             raise Blocked(Reason.FOREIGN, f"{key} is managed by {tool}, which would undo the change: {remedy}")
+
+
+def check_role_tools(roles: Objects) -> None:
+    """Like `check_tools`, for generated objects. A team can give those in its namespaces any field manager."""
+    check_tools({key: live for key, live in roles.items() if not is_elsewhere(key)})
 
 
 async def check_verb(cluster: Cluster, verb: str, resource: Resource, key: Key) -> None:
@@ -38,7 +43,7 @@ async def check_grants(cluster: Cluster, writes: Sequence[Write], roles: Objects
         role, verb = (role_of(key, write.manifest), "bind") if key[:2] in BINDINGS else (key, "escalate")
         if await _has(cluster, Permission(key.namespace, key.group, RBAC_RESOURCES[role.kind].plural, role.name, verb)):
             continue
-        for permission in sorted(permissions_of(roles[role]) - known):
+        for permission in sorted(permissions_of(roles[role], key.namespace) - known):
             if not await _has(cluster, permission):
                 fault = f"you may not grant {permission}, because you lack that permission"
                 raise Forbidden(f"{key}: {fault}: ask an administrator to run the command")

@@ -6,21 +6,21 @@ from dataclasses import replace
 
 from apis.copyhold import resourcepermit
 from apis.kind import Parent
-from apis.meta import text_at
-from apis.problems import Blocked, Gone
+from apis.meta import RBAC, Key, text_at
+from apis.problems import Blocked, Gone, Invalid, Stale
 from apis.reasons import Reason
 from apis.values import value_class
 from manager.apply.change import offering_skip
-from manager.apply.checks import check_tools, check_verb
+from manager.apply.checks import check_role_tools, check_tools, check_verb
 from manager.apply.ordering import refuse_risks
-from manager.apply.roles import generated_roles
+from manager.apply.roles import FoundRoles, generated_roles
 from manager.apply.session import Forecast, Session, forecast
-from manager.apply.writes import delete_generated
 from manager.dryrun.deletions import Deletions
 from manager.dryrun.partial_change import GivenObjects
 from manager.inspect.gathering import objects_of
 from manager.kube.resources import RBAC_RESOURCES
-from policy.apply.grants import Objects, belongs_to
+from policy.apply.grants import Objects, is_elsewhere
+from policy.rbac.generated import ENDS_WITH_PARENT, role_name
 
 
 @value_class
@@ -28,7 +28,7 @@ class Removal:
     """The parents that still exist, and the generated roles and bindings of all named ones."""
 
     parents: Sequence[Parent]
-    roles: Objects
+    roles: FoundRoles
     forecast: Forecast
 
 
@@ -38,13 +38,14 @@ async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: 
     parents = [live for parent in named if (live := await session.read(parent))]
     for parent in parents:
         await check_verb(cluster, "delete", await cluster.resource(parent.kind.api_version, parent.kind.kind), parent.ref.key)
-    roles: Objects = {}
+    roles = FoundRoles()
     if not skip_rbac:
         with offering_skip():
             roles = await _deletable_roles(session, named, parents)
     deleted = {parent.ref.key: parent.object for parent in parents if not parent.deleting}
     if not force:
-        check_tools({**deleted, **roles})
+        check_tools(deleted)
+        check_role_tools(roles.own)
     planner = session.planner_for(named)
     planner = replace(
         planner, reader=Deletions(planner.reader, deleted, planner.now), given=GivenObjects(deleted, planner.reader)
@@ -54,10 +55,16 @@ async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: 
     return Removal(parents, roles, planned)
 
 
-async def _deletable_roles(session: Session, named: Sequence[Parent], existing: Sequence[Parent]) -> Objects:
-    namespaces = {key.namespace for parent in existing if parent.namespace for key in await session.records(parent)}
-    roles = await generated_roles(session, named, namespaces)
-    for key in roles:
+async def _deletable_roles(session: Session, named: Sequence[Parent], existing: Sequence[Parent]) -> FoundRoles:
+    printed = {
+        Key(RBAC, kind, key.namespace, role_name(parent))
+        for parent in existing
+        if parent.namespace
+        for key in await session.records(parent)
+        for kind in ("Role", "RoleBinding")
+    }
+    roles = await generated_roles(session, named, printed, labels="")  # a role whose label was removed still grants
+    for key in (key for key in roles.own if not is_elsewhere(key)):
         await check_verb(session.cluster, "delete", RBAC_RESOURCES[key.kind], key)
     for template in (each for each in named if each.kind.lower is None):
         await _check_unused(session, template)
@@ -82,11 +89,15 @@ async def delete_parent(session: Session, parent: Parent) -> None:
         await session.cluster.delete(resource, parent.namespace, parent.name, uid=parent.uid, resource_version="")
 
 
-async def delete_roles(session: Session, parent: Parent, roles: Objects) -> Objects:
-    """Delete those of the roles that belong to this parent, if no parent has its name now. Returns the deleted ones."""
-    if await session.read(parent) is not None:
-        return {}
-    own = {key: manifest for key, manifest in roles.items() if belongs_to(key, parent)}
-    for key, manifest in own.items():
-        await delete_generated(session.cluster, key, manifest)
-    return own
+async def end_with_parent(session: Session, roles: Objects) -> bool:
+    """Ask the controller to delete these roles after their parent. Returns whether the user may do that for all of them."""
+    is_complete = True
+    for key, manifest in roles.items():
+        if text_at(manifest, "metadata", "annotations", ENDS_WITH_PARENT):
+            continue
+        patch = {"metadata": {"uid": manifest["metadata"]["uid"], "annotations": {ENDS_WITH_PARENT: "true"}}}
+        try:
+            await session.cluster.merge_patch(RBAC_RESOURCES[key.kind], key.namespace, key.name, patch)
+        except (Blocked, Gone, Invalid, Stale):  # a patch needs the permissions of the role, and a deletion does not
+            is_complete = False
+    return is_complete

@@ -15,6 +15,7 @@ from manager.kube.interfaces import Cluster, Resource
 from manager.kube.resources import RBAC_RESOURCES
 from policy.apply.field_managers import FIELD_MANAGER, as_applied, entries_before_apply
 from policy.rbac.generated import FINALIZER
+from policy.rbac.permissions import BINDINGS
 
 ATTEMPTS = 5
 """How often a patch is tried while the controller writes the same object."""
@@ -68,18 +69,27 @@ def revision(manifest: Manifest | None) -> tuple[str, int] | None:
     return (metadata["uid"], metadata["generation"]) if "generation" in metadata else None
 
 
-async def delete_generated(cluster: Cluster, key: Key, live: Manifest) -> None:
-    """Delete a generated role or binding that no target needs, without the delay of the controller's finalizer."""
+async def delete_generated(cluster: Cluster, key: Key, live: Manifest) -> list[str]:
+    """Delete a generated role or binding that no target needs, without the delay of the controller's finalizer.
+
+    Returns the other finalizers that keep the object. It is then empty, so that it grants nothing.
+    """
     resource, uid = RBAC_RESOURCES[key.kind], text_at(live, "metadata", "uid")
+    others: list[str] = []
 
     async def release() -> None:
         left = await cluster.get(resource, key.namespace, key.name, metadata=True)
         if left is not None and left["metadata"]["uid"] == uid:
+            others[:] = [name for name in left["metadata"].get("finalizers") or () if name != FINALIZER]
+            if others:  # a tenant could make a patch with a resourceVersion fail forever
+                patch = {"metadata": {"uid": uid}, "subjects" if key[:2] in BINDINGS else "rules": None}
+                left = await cluster.merge_patch(resource, key.namespace, key.name, patch)
             await set_finalizers(cluster, resource, left["metadata"], [FINALIZER], present=False)
 
     with suppress(Gone):  # the controller was faster
         await cluster.delete(resource, key.namespace, key.name, uid=uid, resource_version="")
         await _retried(release)
+    return others
 
 
 async def _retried(attempt: Callable[[], Awaitable[None]]) -> None:

@@ -31,8 +31,9 @@ _NO_INVENTORY = (
     type=click.Choice(["auto", "cluster", "namespace"]),
     default="auto",
     show_default=True,
-    help="How to grant permissions in the namespaces that a cluster-scoped parent names. A ClusterRole covers a namespace "
-    "that is created later, and a Role grants less. auto uses a ClusterRole if that covers only named objects and no RBAC.",
+    help="How to grant permissions in the namespaces that a cluster-scoped parent names. cluster uses ClusterRoleBindings, "
+    "which cover a namespace that is created later. namespace uses RoleBindings, which grant less. auto means cluster for a "
+    "ServiceAccount in copyhold-accounts, and namespace for any other.",
 )
 @click.argument("names", nargs=-1, metavar="[KIND/NAME ...]")
 @failing_plainly

@@ -15,6 +15,7 @@ from policy.indexes import Index, Label, label_terms, selector_terms, tracked
 from policy.inventory import is_of_predecessor
 from policy.plan.dependencies import satisfies_dependents
 from policy.plan.upgrade import stalled_at_upgrade
+from policy.rbac.prune_roles import is_waiting
 from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of, terminating
 from policy.tenancy_index import TenancyIndex
 
@@ -26,6 +27,7 @@ class Cache:
     parents: dict[str, Parent] = field(default_factory=dict)  # by UID
     tenants: dict[str, Manifest] = field(default_factory=dict)  # by name
     templates: dict[str, Manifest] = field(default_factory=dict)  # permit templates, by UID
+    template_keys: set[Key] = field(default_factory=set, kw_only=True)  # those of `templates`
     library: dict[Key, Manifest] = field(default_factory=dict)  # Template Operator's Templates
     strangers: set[str] = field(default_factory=set)  # the UIDs of parents of disabled API groups
     namespaces: dict[str, Manifest] = field(default_factory=dict)  # by name
@@ -138,6 +140,11 @@ class Cache:
         """Whether a generated binding stays only for this parent."""
         keys = self.roles_by_parent.get(parent.ref.key, ())
         return any(key.kind.endswith("Binding") and terminating(self.roles[key]) for key in keys)
+
+    def deleted_roles(self, parent: Parent) -> list[Key]:
+        """The deleted prune roles and bindings that stay for this parent. Others can forge those outside its scope."""
+        keys = (key for key in self.roles_by_parent.get(parent.ref.key, ()) if key.namespace == parent.namespace)
+        return sorted(key for key in keys if is_waiting(key, self.roles[key]))
 
     def users(self, key: Key) -> Iterator[Parent]:
         """The instances that refer to a Template, including terminating ones."""

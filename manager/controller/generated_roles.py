@@ -1,12 +1,18 @@
-"""Keeps the output of `copyhold rbac` until its parent has pruned its targets, and deletes what a later output has replaced."""
+"""Keeps the output of `copyhold rbac` until its parent has pruned its targets, and deletes the roles that have no purpose left.
+
+| A role or binding that | is deleted or released |
+| --- | --- |
+| a later output has replaced | after `GRACE`, unless a target needs it |
+| has the annotation `ENDS_WITH_PARENT` | after its parent; for a template, also after the targets of its permits |
+| is deleted | after `GRACE`, or after its parent if that is deleted too; a prune role also after the targets that need it |
+"""
 
 import asyncio
 from collections.abc import Callable
-from datetime import datetime
+from datetime import datetime, timedelta
 
 import structlog
 
-from apis.kind import Parent
 from apis.meta import RBAC, Key, Manifest
 from apis.problems import Forbidden
 from manager.controller.cache import Cache
@@ -17,11 +23,29 @@ from manager.election.elector import Elector
 from manager.kube.finalizers import set_finalizers
 from manager.kube.interfaces import Cluster, Event
 from manager.kube.resources import RBAC_RESOURCES
+from policy.account import exposure
 from policy.fairness import tenant_at
 from policy.kube.timestamps import parse_time
-from policy.rbac.generated import FINALIZER, GRACE, TENANT_LIMIT, is_needed, parent_of_role
-from policy.rbac.prune_roles import PRUNE_ROLE, main_binding
-from policy.rbac.root_binding import ROLE_NAMESPACES, current_prune_role, is_replaced, root_binding
+from policy.rbac.generated import (
+    ENDS_WITH_PARENT,
+    FINALIZER,
+    GRACE,
+    PARENT_DELAY,
+    TENANT_LIMIT,
+    awaits_parent,
+    is_template,
+    parent_of_role,
+)
+from policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role, is_waiting
+from policy.rbac.root_binding import (
+    ROLE_LIST,
+    ROLE_NAMESPACES,
+    is_replaced,
+    main_binding,
+    named_prune_role,
+    naming_binding,
+    root_binding,
+)
 from policy.tenancy import terminating
 
 log = structlog.get_logger("copyhold")
@@ -30,22 +54,33 @@ RECHECK_DELAY = 2.0
 NEEDED_DELAY = 30.0
 FORBIDDEN_DELAY = 300.0
 
-_KEPT = ("uid", "name", "namespace", "resourceVersion", "finalizers", "deletionTimestamp")
+_KEPT = ("uid", "name", "namespace", "resourceVersion", "finalizers", "creationTimestamp", "deletionTimestamp")
+_KEPT_ANNOTATIONS = (PRUNE_ROLE, ROLE_LIST, ROLE_NAMESPACES, ENDS_WITH_PARENT)
 
 
 class GeneratedRoleLoop(StatusLoop[Key]):
-    """Reconciles the finalizer of each generated role and binding. Tenants take turns, because they can forge Roles."""
+    """Reconciles each generated role and binding. Tenants take turns, because they can forge Roles."""
 
     noun = "role"
-    failure = "finalizer of a generated role not written"
+    failure = "generated role not updated"
     workers = 4
 
-    def __init__(self, cluster: Cluster, cache: Cache, elector: Elector, now: Callable[[], datetime]) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        cache: Cache,
+        elector: Elector,
+        now: Callable[[], datetime],
+        report: Callable[[str], None] = lambda _uid: None,
+    ) -> None:
+        """`report` queues the status of the parent with this UID."""
         super().__init__(cluster, cache, elector, now)
+        self._report = report
         self._queue = Queue(tenant=lambda key: tenant_at(key.namespace, cache.tenancy))
         self._checks = PruneRoleChecks(cluster, cache, now)
         self._noticed: dict[Key, tuple[str, datetime]] = {}  # the deleted ones, with their UIDs
         self._replaced: dict[Key, datetime] = {}  # when this replica first saw that
+        self._served: dict[Key, str] = {}  # those whose parent this replica has seen, with their UIDs
 
     def take(self, kind: str, event: Event) -> None:
         """Handle a watch event of a role or a binding. The cost does not depend on the number of roles."""
@@ -54,17 +89,14 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         if (parent := parent_of_role(key.name)) is None:
             return
         self._queue_prune_role(key)
+        was_waiting = self._is_waiting(key)
         roles = self._cache.roles_by_parent.setdefault(parent, set())
         if event.type == "DELETED":
-            self._cache.roles.pop(key, None)
-            self._noticed.pop(key, None)
-            self._replaced.pop(key, None)
+            for known in (self._cache.roles, self._noticed, self._replaced, self._served):
+                known.pop(key, None)
             roles.discard(key)
         else:
-            given = metadata.get("annotations") or {}
-            annotations = {name: given[name] for name in (PRUNE_ROLE, ROLE_NAMESPACES) if name in given}
-            kept = {name: metadata[name] for name in _KEPT if name in metadata}
-            self._cache.roles[key] = {"metadata": kept | {"annotations": annotations}}
+            self._cache.roles[key] = _cached(metadata)
             roles.add(key)
         if not roles:
             del self._cache.roles_by_parent[parent]
@@ -72,9 +104,14 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         self._queue_prune_role(key)
         if key == root_binding(key):
             self.parent_changed(parent)
+        if key.namespace == parent.namespace and was_waiting != self._is_waiting(key) and (found := self._cache.find(parent)):
+            self._report(found.uid)
+
+    def _is_waiting(self, key: Key) -> bool:
+        return key in self._cache.roles and is_waiting(key, self._cache.roles[key])
 
     def _queue_prune_role(self, main: Key) -> None:
-        if name := current_prune_role(main, self._cache.roles):
+        if name := named_prune_role(main, self._cache.roles):
             for kind in (main.kind, main.kind.removesuffix("Binding")):
                 self.changed(main._replace(kind=kind, name=name))
 
@@ -101,63 +138,114 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         metadata = manifest["metadata"]
         owner = parent_of_role(key.name)
         assert owner is not None  # noqa: S101 - `take` caches no other role
-        has_finalizer = FINALIZER in (metadata.get("finalizers") or ())
-        if terminating(manifest) and not has_finalizer:
-            return
-
+        resource = RBAC_RESOURCES[key.kind]
         try:
-            if not is_replaced(key, self._cache.roles):
-                self._replaced.pop(key, None)
-            elif delay := await self._stay(key, owner):
-                self.later(key, delay)
-                if terminating(manifest):
-                    return
-            elif not terminating(manifest):
-                await self._delete(key, metadata)
-                return
-            await self._update_finalizer(key, owner, manifest)
+            if terminating(manifest):
+                await self._release(key, owner, metadata)
+            elif await self._has_ended(key, owner, metadata) or await self._is_obsolete(key, owner):
+                version = metadata["resourceVersion"]
+                await self._cluster.delete(resource, key.namespace, key.name, uid=metadata["uid"], resource_version=version)
+                log.info("generated role deleted", role=str(key))
+            elif not is_template(owner):  # the controller revokes permits without their roles
+                # RBAC needs neither `bind` nor `escalate` for a finalizer.
+                await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=await self._guards(owner, metadata))
         except Forbidden as problem:
             log.warning(self.failure, role=str(key), reason=str(problem.reason), message=str(problem))
             self.later(key, FORBIDDEN_DELAY)
 
-    async def _stay(self, key: Key, owner: Key) -> float:
-        """The seconds until the next check of a replaced role or binding, or 0 if it is not needed."""
-        age = self._now() - self._replaced.setdefault(key, self._now())
-        if age < GRACE and not terminating(self._get(key)):  # its binding may be applied in a moment
-            return RECHECK_DELAY
-        if (owner.namespace and age >= TENANT_LIMIT) or terminating(self._cache.namespaces.get(key.namespace)):
-            return 0.0
-        return NEEDED_DELAY if await self._checks.is_needed(key, owner) else 0.0
+    def _is_cached(self, owner: Key) -> bool:
+        return owner in self._cache.template_keys or self._cache.find(owner) is not None
 
-    async def _delete(self, key: Key, metadata: Manifest) -> None:
+    async def _guards(self, owner: Key, metadata: Manifest) -> bool:
+        """Whether a role needs the finalizer. The cache may lag, or lack the parent's API group."""
+        if self._is_cached(owner):
+            return True
+        return FINALIZER in (metadata.get("finalizers") or ()) and await read_owner(self._cluster, owner) is not None
+
+    async def _has_ended(self, key: Key, owner: Key, metadata: Manifest) -> bool:
+        """Whether a role ends with its parent, and that parent is deleted."""
+        if self._is_cached(owner):
+            self._served[key] = metadata["uid"]
+            return False
+        if ENDS_WITH_PARENT not in metadata["annotations"]:
+            return False
+        wait = parse_time(metadata["creationTimestamp"]) + PARENT_DELAY - self._now()
+        if self._served.get(key) != metadata["uid"] and wait > timedelta():
+            self.later(key, wait.total_seconds())
+            return False
+        if is_template(owner) and await self._checks.is_needed(key, owner):
+            self.later(key, NEEDED_DELAY)
+            return False
+        return await read_owner(self._cluster, owner) is None
+
+    async def _is_obsolete(self, key: Key, owner: Key) -> bool:
+        """Whether a later output has replaced a role, and no target needs it."""
+        if not is_replaced(key, self._cache.roles):
+            self._replaced.pop(key, None)
+            return False
+        age = self._now() - self._replaced.setdefault(key, self._now())
+        if age < GRACE:  # its binding may be applied in a moment
+            self.later(key, RECHECK_DELAY)
+            return False
+        self.later(key, NEEDED_DELAY)
+        is_overdue = bool(owner.namespace) and age >= TENANT_LIMIT
+        if not is_overdue and not self._is_in_deleted_namespace(key) and await self._checks.is_needed(key, owner):
+            return False
+
         bindings = {}
-        for each in filter(None, {root_binding(key), main_binding(key)}):  # their watch may lag
+        for each in {root_binding(key), main_binding(key)}:  # their watch may lag
             found = await self._cluster.get(RBAC_RESOURCES[each.kind], each.namespace, each.name, metadata=True)
             if found is not None:
                 bindings[each] = found
-        if not is_replaced(key, bindings):
-            self.later(key, NEEDED_DELAY)
-            return
+        return is_replaced(key, bindings)
 
-        resource, version = RBAC_RESOURCES[key.kind], metadata["resourceVersion"]
-        await self._cluster.delete(resource, key.namespace, key.name, uid=metadata["uid"], resource_version=version)
-        log.info("replaced role deleted", role=str(key))
+    def _is_in_deleted_namespace(self, key: Key) -> bool:
+        """The targets there are deleted anyway."""
+        return terminating(self._cache.namespaces.get(key.namespace))
 
-    async def _update_finalizer(self, key: Key, owner: Key, manifest: Manifest) -> None:
-        metadata = manifest["metadata"]
-        wanted = self._wants(key, metadata, self._cache.find(owner))
-        if FINALIZER in (metadata.get("finalizers") or ()) and not wanted:  # the cache may lag, or lack the parent's API group
-            wanted = self._wants(key, metadata, await read_owner(self._cluster, owner))
-        if wanted and terminating(manifest):
-            self.later(key, RECHECK_DELAY)
-        # RBAC needs neither `bind` nor `escalate` for a finalizer.
-        await set_finalizers(self._cluster, RBAC_RESOURCES[key.kind], metadata, [FINALIZER], present=wanted)
+    async def _release(self, key: Key, owner: Key, metadata: Manifest) -> None:
+        """Let a deleted role end as soon as it may."""
+        resource = RBAC_RESOURCES[key.kind]
+        if FINALIZER not in (metadata.get("finalizers") or ()):
+            if key.kind == "Role":  # it still grants its rules, and a tenant can add a finalizer
+                patch = {"metadata": {"uid": metadata["uid"]}, "rules": None}
+                await self._cluster.merge_patch(resource, key.namespace, key.name, patch)
+        elif delay := await self._stay(key, owner, metadata):
+            self.later(key, delay)
+        else:
+            await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=False)
 
-    def _wants(self, key: Key, metadata: Manifest, parent: Parent | None) -> bool:
-        if "deletionTimestamp" not in metadata:
-            return parent is not None
-        if terminating(self._cache.namespaces.get(key.namespace)):  # the targets there are deleted anyway
-            return False
+    async def _stay(self, key: Key, owner: Key, metadata: Manifest) -> float:
+        """The seconds until the next check of a deleted role, or 0 if it must end."""
         if self._noticed.get(key, ("",))[0] != metadata["uid"]:
             self._noticed[key] = metadata["uid"], self._now()
-        return is_needed(parent, parse_time(metadata["deletionTimestamp"]), self._noticed[key][1], self._now())
+        parent = self._cache.find(owner)
+        is_exposed = bool(owner.namespace or (parent and exposure(parent, self._cache.tenancy.owner)))
+        is_overdue = is_exposed and self._now() >= self._noticed[key][1] + TENANT_LIMIT
+        if is_overdue or self._is_in_deleted_namespace(key):
+            return 0.0
+
+        deleted = parse_time(metadata["deletionTimestamp"])
+        if awaits_parent(parent, deleted, self._now()):
+            return RECHECK_DELAY
+        if is_prune_role(key) and not self._is_applied_again(key, deleted) and await self._checks.is_needed(key, owner):
+            return NEEDED_DELAY
+        # The cache may lag, or lack the parent's API group.
+        return RECHECK_DELAY if awaits_parent(await read_owner(self._cluster, owner), deleted, self._now()) else 0.0
+
+    def _is_applied_again(self, key: Key, deleted: datetime) -> bool:
+        """Whether an output has named a prune role after its deletion, as in a revert. It can be created only after its end."""
+        roles = self._cache.roles
+        if is_replaced(key, roles):
+            return False
+        written = roles[naming_binding(key, roles)]["written"]
+        return bool(written) and parse_time(written) > deleted
+
+
+def _cached(metadata: Manifest) -> Manifest:
+    """The metadata that the loop reads, and the time of the last write."""
+    given = metadata.get("annotations") or {}
+    annotations = {name: given[name] for name in _KEPT_ANNOTATIONS if name in given}
+    kept = {name: metadata[name] for name in _KEPT if name in metadata}
+    written = max((entry.get("time") or "" for entry in metadata.get("managedFields") or ()), default="")
+    return {"metadata": kept | {"annotations": annotations}, "written": written}

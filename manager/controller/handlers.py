@@ -85,11 +85,16 @@ class EventHandlers:
     def _template(self, event: Event) -> None:
         """The handler for permit templates."""
         uid = event.object["metadata"]["uid"]
+        key = Ref.of(event.object).key
         before = self._cache.templates.get(uid)
         if event.type == "DELETED":
             self._cache.templates.pop(uid, None)
+            self._cache.template_keys.discard(key)
         else:
             self._cache.templates[uid] = event.object
+            self._cache.template_keys.add(key)
+        if before is None or event.type == "DELETED":
+            self._triggers.parent_changed(key)
         if _changes(event, before, _permit_template_fields):
             self._triggers.template(event.object)
 

@@ -1,24 +1,27 @@
-"""Reads whether a parent still needs a replaced prune role.
+"""Reads whether a parent still needs a replaced or deleted prune role, and whether the permits of a template need its roles.
 
 A tenant can forge any number of Roles. The check of one takes at most three requests, and all share one read of the inventory.
 """
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
-from apis.kind import Parent, find
-from apis.meta import RBAC, Key
+from apis.copyhold.resourcepermit import KIND as PERMIT
+from apis.kind import Kind, Parent, find
+from apis.meta import Key, Manifest, text_at
 from apis.problems import Gone, Problem
 from apis.record import Record
 from manager.controller.cache import Cache
 from manager.controller.inventories import Inventories
 from manager.kube.interfaces import ClusterReader, Resource
 from manager.kube.resources import RBAC_RESOURCES
+from policy.rbac.generated import is_template
 from policy.rbac.permissions import Permission
-from policy.rbac.prune_roles import main_binding, needs_old_role, patch_permissions
-from policy.rbac.root_binding import current_prune_role, is_replaced, is_revoked
+from policy.rbac.prune_roles import is_prune_role, needs_old_role, patch_permissions
+from policy.rbac.root_binding import current_prune_bindings, root_binding
+from policy.tenancy import terminating
 
 MAX_AGE = timedelta(seconds=10)
 """How long a read of an inventory is used. It is below `GRACE`, so the read that ends a role is later than its replacement."""
@@ -28,12 +31,22 @@ async def read_owner(reader: ClusterReader, owner: Key, *, metadata: bool = True
     """The parent of a generated role, from the API server."""
     kind = find(owner.group, owner.kind)
     assert kind is not None  # noqa: S101 - the key is made from a kind
-    resource = Resource(kind.group, kind.version, kind.kind, kind.plural, kind.namespaced)
     try:
-        found = await reader.get(resource, owner.namespace, owner.name, metadata=metadata)
+        found = await reader.get(_resource(kind), owner.namespace, owner.name, metadata=metadata)
     except Gone:  # its CRD is deleted
         return None
     return None if found is None else Parent(kind, found)
+
+
+def _resource(kind: Kind) -> Resource:
+    return Resource(kind.group, kind.version, kind.kind, kind.plural, kind.namespaced)
+
+
+def _has_targets(permit: Parent, template: Key) -> bool:
+    """Whether this is a permit of the template, and may still need its roles to revoke."""
+    kind, name = (text_at(permit.object, "spec", "template", part) for part in ("kind", "name"))
+    is_its_own = (kind, name) == (template.kind, template.name) and template.namespace in ("", permit.namespace)
+    return is_its_own and bool(permit.status.get("size"))
 
 
 @dataclass(slots=True)
@@ -44,7 +57,7 @@ class _Read:
 
 
 class PruneRoleChecks:
-    """Compares replaced prune roles with the inventories of their parents."""
+    """Compares replaced and deleted roles with the inventories of their parents."""
 
     def __init__(self, reader: ClusterReader, cache: Cache, now: Callable[[], datetime]) -> None:
         self._reader = reader
@@ -53,26 +66,39 @@ class PruneRoleChecks:
         self._reads: dict[Key, _Read] = {}
 
     async def is_needed(self, key: Key, owner: Key) -> bool:
-        """Whether a replaced object is a prune role or binding that must stay for a target. Raises the problems of reading."""
-        main = main_binding(key)
-        if main is None or not (records := await self._records(owner, key.namespace)):
+        """Whether a replaced or deleted object must stay for a target. Raises the problems of reading."""
+        if is_template(owner):
+            return await self._has_permits(owner)
+        if not is_prune_role(key) or not (records := await self._records(owner, key.namespace)):
             return False
-        old = await self._permissions(key)
-        current = old if is_revoked(key, self._cache.roles) else await self._current(main.name, records)
+        old = await self._permissions([key])
+        namespaces = {"", *(record.key.namespace for record in records)}
+        bindings = current_prune_bindings(root_binding(key), namespaces, self._cache.roles)
+        current = await self._permissions(each for each in bindings if not terminating(self._cache.roles.get(self._role(each))))
         return any(needs_old_role(record, old, current) for record in records)
 
-    async def _current(self, name: str, records: Sequence[Record]) -> set[Permission]:
-        granted = set[Permission]()
-        for namespace in {"", *(record.key.namespace for record in records)}:
-            main = Key(RBAC, "RoleBinding" if namespace else "ClusterRoleBinding", namespace, name)
-            prune = main._replace(name=current_prune_role(main, self._cache.roles))
-            if prune in self._cache.roles and not is_replaced(prune, self._cache.roles):
-                granted |= await self._permissions(prune)
-        return granted
+    async def _has_permits(self, template: Key) -> bool:
+        if any(_has_targets(permit, template) for permit in self._cache.permits(template.kind, template.name)):
+            return True
+        try:  # the cache may lag, or lack permits
+            listing = await self._reader.list(_resource(PERMIT), template.namespace)
+        except Gone:  # their CRD is deleted
+            return False
+        return any(_has_targets(Parent(PERMIT, permit), template) for permit in listing.items)
 
-    async def _permissions(self, key: Key) -> set[Permission]:
-        role = await self._reader.get(RBAC_RESOURCES[key.kind.removesuffix("Binding")], key.namespace, key.name)
-        return patch_permissions(role) if role else set()
+    def _role(self, key: Key) -> Key:
+        """The role with the name of this object. A tenant cannot forge a ClusterRole, so that one counts first."""
+        cluster_role = key._replace(kind="ClusterRole", namespace="")
+        return cluster_role if cluster_role in self._cache.roles or not key.namespace else key._replace(kind="Role")
+
+    async def _permissions(self, keys: Iterable[Key]) -> set[Permission]:
+        roles: dict[Key, Manifest | None] = {}
+        granted = set[Permission]()
+        for key in list(keys):
+            if (role := self._role(key)) not in roles:
+                roles[role] = await self._reader.get(RBAC_RESOURCES[role.kind], role.namespace, role.name)
+            granted |= patch_permissions(roles[role] or {}, key.namespace)
+        return granted
 
     async def _records(self, owner: Key, namespace: str) -> Sequence[Record]:
         if owner not in self._reads:

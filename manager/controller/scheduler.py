@@ -72,6 +72,7 @@ class ReplicaScheduler:
             refresh=self._refresh,
             limit=self.limit.apply,
             keeps_roles=cache.has_deleted_binding,
+            deleted_roles=cache.deleted_roles,
             budget=self.budget,
             memory=self.memory if parent is not None and parent.kind.namespaced and not parent.traits.temporary else None,
             confirms_data=self.confirms_data,

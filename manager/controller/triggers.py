@@ -68,7 +68,7 @@ class Triggers:
     young: Callable[[str], float] = lambda _uid: 0.0  # seconds for which a write of the previous replica may still arrive
     sources: dict[Source, dict[str, frozenset[str]]] = field(default_factory=dict)
     target_changed: Callable[[Resource, Key, Event], None] = lambda _resource, _key, _event: None
-    parent_changed: Callable[[Key | None], None] = lambda _key: None  # a parent was created or deleted; None for any
+    parent_changed: Callable[[Key | None], None] = lambda _key: None  # a parent or permit template came or went; None: any
     _by_place: Index[str] = field(default_factory=Index)  # parents by the namespaces and Tenants in their state
     _by_source: Index[Source] = field(default_factory=Index)
     _readers: dict[Source, Index[str]] = field(default_factory=dict)  # for each source: its parents by unit

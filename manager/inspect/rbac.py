@@ -4,10 +4,10 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 from functools import reduce
 
-from apis.copyhold import globalresourcepermittemplate, globaltenantresource, resourcepermit, resourcepermittemplate
+from apis.copyhold import globaltenantresource, resourcepermit, resourcepermittemplate
 from apis.intent import Family, Group, Identity, Query
 from apis.kind import EVERY, Parent, find, kinds
-from apis.meta import Key, Manifest, Ref, text_at
+from apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref, text_at
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
@@ -22,18 +22,19 @@ from manager.inspect.plan_report import Omission
 from manager.inspect.planner import Planner
 from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import SERVICE_ACCOUNTS
-from policy.account import Accounts, account, resolve_account, with_recorded
+from policy.account import Accounts, account, account_field, exposure, named_account, resolve_account, with_recorded
+from policy.accounts_namespace import taken_refusal
 from policy.plan.bind_roles import bind_roles
 from policy.plan.messages.failures import some
-from policy.rbac.generated import LABELS, role_name
+from policy.rbac.generated import ANNOTATIONS, LABELS, TEMPLATES, role_name
 from policy.rbac.needs import Outline, ResourceName, RoleScope, needs, read_kinds, source_kind, written_kinds
 from policy.rbac.outlines import of_parent, of_permit_template
-from policy.rbac.permissions import BINDINGS, ROLES, GroupKind, rbac_object, roles_and_bindings, watch_role
+from policy.rbac.permissions import BINDINGS, ROLES, GroupKind, annotated, rbac_object, roles_and_bindings, watch_role
 from policy.rbac.placeholders import UNKNOWN, is_fixed
 from policy.rbac.prune_roles import with_prune_roles
-from policy.rbac.root_binding import with_root_binding
+from policy.rbac.root_binding import cluster_roles, with_root_binding
+from policy.tenancy import terminating
 
-_TEMPLATES = (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)
 _SHIPPED = {
     Family.NATIVE: "distributor",
     Family.V1: "copyhold-templates",
@@ -51,19 +52,20 @@ class RbacOutput:
     warnings: list[str] = field(default_factory=list)
     without_status: bool = False  # the inventory of some parent is unknown
     notes: list[str] = field(default_factory=list)  # the warnings about obsolete roles and an unknown tenancy
+    absent: set[str] = field(default_factory=set)  # the namespaces of RoleBindings that cannot be applied now
     gaps: dict[Identity, str] = field(default_factory=dict)  # by ServiceAccount, one of `Needs.gaps`
 
 
 def takes(manifest: Manifest) -> bool:
     """Whether the command prints permissions for an object."""
     kind = find(*Ref.of(manifest).key[:2])
-    return kind is not None and (kind.lower is not None or kind in _TEMPLATES)
+    return kind is not None and (kind.lower is not None or kind in TEMPLATES)
 
 
 async def named(reader: ClusterReader, text: str) -> Manifest:
     """The object of the argument KIND/NAME or KIND/NAMESPACE/NAME. Raises Invalid."""
     word, _, rest = text.partition("/")
-    called = [kind for kind in kinds(EVERY) if kind.is_called(word) and (kind.lower is not None or kind in _TEMPLATES)]
+    called = [kind for kind in kinds(EVERY) if kind.is_called(word) and (kind.lower is not None or kind in TEMPLATES)]
     objects = [each for kind in called for each in await objects_of(reader, kind)]
     found = [each for each in objects if rest in ((ref := Ref.of(each)).name, f"{ref.namespace}/{ref.name}")]
     if len(found) > 1:
@@ -108,7 +110,7 @@ def _with_shipped(accounts: Accounts, family: Family) -> Accounts:
 
 def _template_of(permit: Parent) -> Ref:
     kind, name = (text_at(permit.object, "spec", "template", part) for part in ("kind", "name"))
-    known = next((each for each in _TEMPLATES if each.kind == kind), resourcepermittemplate.KIND)
+    known = next((each for each in TEMPLATES if each.kind == kind), resourcepermittemplate.KIND)
     return Ref(known.group, known.version, known.kind, permit.namespace if known.namespaced else "", name)
 
 
@@ -145,8 +147,9 @@ class _Builder:
         records = await self._records(subject)
         outline, explicit = self._outline(subject, instance, records)
         groups = [await self._with_copied_bindings(subject, group) for group in outline.groups]
-        outline = replace(outline, groups=tuple(groups), scope=self.scope, bind_roles=bind_roles(subject))
-        await self._add_roles(subject, role_name(subject), outline, await self._add_account(subject, explicit, records))
+        identity = await self._add_account(subject, explicit, records)
+        outline = replace(outline, groups=tuple(groups), scope=self.scope.resolved(identity), bind_roles=bind_roles(subject))
+        await self._add_roles(subject, role_name(subject), outline, identity)
         if subject.namespace and instance is None:
             self._warn(subject, "a tenant can use these permissions: check that it may have them before you apply the output")
         return outline
@@ -196,11 +199,19 @@ class _Builder:
     async def _add_roles(self, subject: Parent, name: str, outline: Outline, identity: Identity) -> None:
         found = needs(outline, await self._resources(subject, outline))
         watch = watch_role(f"{name}:watch", found.resources)
-        objects = roles_and_bindings(name, identity, found.permissions)
-        if subject.kind not in _TEMPLATES and name == role_name(subject):  # the targets are in its own inventory
-            is_complete = not outline.confined or subject.namespace in self.cache.tenancy.owner
-            objects = with_prune_roles(with_root_binding(objects, subject, identity, complete=is_complete), identity)
-        for manifest in (*objects, *([watch] if watch else [])):
+        prunes = subject.kind not in TEMPLATES and name == role_name(subject)  # the targets are in its own inventory
+        if subject.namespace:
+            objects = list(roles_and_bindings(name, identity, found.permissions))
+            if prunes:
+                is_complete = not outline.confined or subject.namespace in self.cache.tenancy.owner
+                objects = list(with_prune_roles(with_root_binding(objects, subject, identity, complete=is_complete), identity))
+            objects += [watch] if watch else []
+        else:
+            objects = cluster_roles(name, identity, found.permissions, watch, prunes=prunes)
+            self._warn_of_absent(
+                subject, {Ref.of(each).namespace for each in objects} - {"", identity.namespace}, outline, identity
+            )
+        for manifest in objects:
             self._print(manifest)
         self._warn(subject, *found.warnings)
         if found.gaps:
@@ -209,12 +220,28 @@ class _Builder:
 
     def _print(self, manifest: Manifest) -> None:
         metadata = manifest["metadata"] | {"labels": LABELS | manifest["metadata"].get("labels", {})}
-        self.output.objects[Ref.of(manifest).key] = manifest | {"metadata": metadata}
+        self.output.objects[Ref.of(manifest).key] = annotated(manifest | {"metadata": metadata}, ANNOTATIONS)
+
+    def _warn_of_absent(self, subject: Parent, namespaces: set[str], outline: Outline, identity: Identity) -> None:
+        """Warn about the RoleBindings whose namespaces are missing, or are being deleted."""
+        known = self.cache.namespaces
+        absent = sorted(name for name in namespaces if name not in known or terminating(known[name]))
+        if not absent:
+            return
+        self.output.absent.update(absent)
+        if outline.shared:
+            alternative = "grant them with a ClusterRole of your own"
+        elif identity.namespace == ACCOUNTS_NAMESPACE:
+            alternative = "omit --scope namespace"
+        else:
+            alternative = f"use a ServiceAccount in {ACCOUNTS_NAMESPACE}: set spec.{account_field(subject)} without a namespace"
+        fault = f"namespace {some(absent)} is not found, and the permissions there need a RoleBinding in it"
+        self._warn(subject, f"{fault}: apply the roles again after it is created, or {alternative}")
 
     async def _records(self, subject: Parent) -> tuple[Record, ...]:
         """The inventory of a parent, or those of the permits of a template."""
         parents = [subject]
-        if subject.kind in _TEMPLATES:
+        if subject.kind in TEMPLATES:
             parents = [
                 each for each in self.cache.parents.values() if each.traits.temporary and _template_of(each) == subject.ref
             ]
@@ -234,7 +261,7 @@ class _Builder:
         self, subject: Parent, instance: InstanceOutline | None, records: tuple[Record, ...]
     ) -> tuple[Outline, Identity | None]:
         """The outline, and the ServiceAccount that the spec names."""
-        if subject.kind in _TEMPLATES:
+        if subject.kind in TEMPLATES:
             outline, identity = of_permit_template(subject.kind.parse(subject.object).spec, subject.namespace)
             return replace(outline, groups=tuple(map(outlined, outline.groups)), records=records), identity
         if instance is not None:
@@ -252,17 +279,21 @@ class _Builder:
             recorded = set()
         accounts = _with_shipped(with_recorded(self.planner.accounts, family, recorded), family)
         try:
-            if subject.kind in _TEMPLATES:
+            if subject.kind in TEMPLATES:
                 identity = resolve_account(explicit, subject.namespace, accounts, "spec.impersonation")
             else:
                 identity = account(subject.intent(), subject.namespace, accounts)
         except Blocked as problem:
             raise problem.reworded(f"{subject}: {problem}") from None
+        if refusal := taken_refusal(named_account(subject), self.cache.namespaces):
+            raise refusal.reworded(f"{subject}: {refusal}")
+        if exposed := exposure(subject, self.cache.tenancy.owner):
+            self._warn(subject, exposed)
         title = f"ServiceAccount {identity.namespace}/{identity.name}"
         if family is not Family.NATIVE:
             self._warn(subject, f"all instances share {title}, so each of them can use these permissions: review them")
         elif explicit is None:
-            place = "spec.impersonation" if subject.kind in _TEMPLATES else "spec.serviceAccount"
+            place = f"spec.{account_field(subject)}"
             self._warn(subject, f"others use the default {title} too, and get these permissions: set {place} to avoid that")
         # An apply of a bare ServiceAccount would remove fields from one that another manifest defines.
         live = await self.planner.reader.get(SERVICE_ACCOUNTS, identity.namespace, identity.name, metadata=True)

@@ -7,7 +7,7 @@ from hashlib import sha256
 from apis.copyhold.globaltenantresource import KIND
 from apis.intent import Identity
 from apis.kind import Parent
-from apis.meta import Manifest, Ref
+from apis.meta import ACCOUNTS_NAMESPACE, Manifest, Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.selector import Selector
@@ -48,7 +48,7 @@ def copy_parent(request: CopyRequest) -> Manifest:
     if request.selector is not None:
         group["namespaceSelector"] = _label_selector(request.selector)
     group["namespacedItems"] = [{**item, "optional": False, **{name: value for name, value in options.items() if value}}]
-    account = request.account or Identity(source.namespace, request.parent_name)
+    account = request.account or Identity(ACCOUNTS_NAMESPACE, request.parent_name)
     return {
         "apiVersion": KIND.api_version,
         "kind": KIND.kind,
@@ -78,7 +78,8 @@ def repeated(request: CopyRequest, live: Parent, *, replaces: bool) -> CopyReque
     if has_others or copied != [(source.kind, source.namespace, source.name)]:
         raise Invalid(Reason.INVALID, f"{live} exists, and is not just a copy of {source}: choose another name with --name")
 
-    request = replace(request, account=request.account or intent.identity)
+    if request.account is None and intent.identity != Identity(source.namespace, live.name):  # the default of release 0.5.0
+        request = replace(request, account=intent.identity)
     if replaces:
         return request
     earlier = tuple((groups[0].get("namespaceNames") or {}).get("include") or ())

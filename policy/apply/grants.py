@@ -2,11 +2,12 @@
 
 from collections.abc import Mapping
 
+from apis.intent import Family
 from apis.kind import Parent
 from apis.meta import Key, Manifest, text_at
-from policy.rbac.generated import LABELS, role_name
+from policy.rbac.generated import LABELS, role_name, split_name
 from policy.rbac.permissions import WATCH_LABEL, Permission, permissions_of
-from policy.rbac.root_binding import has_list, listing
+from policy.rbac.root_binding import has_list, listed_namespaces, listing, root_binding
 from policy.tenancy import labels_of
 
 Objects = Mapping[Key, Manifest]
@@ -27,6 +28,24 @@ def belongs_to(key: Key, parent: Parent) -> bool:
     return f"{key.name}:".startswith(f"{role_name(parent)}:")
 
 
+def is_elsewhere(key: Key) -> bool:
+    """Whether a generated object is in a namespace that is not its parent's. The admins of that namespace can change it."""
+    return key.namespace not in ("", root_binding(key).namespace)
+
+
+def is_recorded(key: Key, parent: Parent, found: Objects) -> bool:
+    """Whether an object that `belongs_to` a parent can be from an output for it. `found` has all such objects."""
+    if not is_generated(found[key]):
+        return False
+    if not key.namespace:
+        return True
+    names = {role_name(parent), *(f"{role_name(parent)}:{family}" for family in Family)}
+    if split_name(key.name)[0] not in names:
+        return False
+    root = found.get(root_binding(key))
+    return not is_elsewhere(key) or root is None or not has_list(root) or key.namespace in listed_namespaces(root)
+
+
 def role_of(key: Key, binding: Manifest) -> Key:
     """The role to which a binding refers."""
     kind, name = (text_at(binding, "roleRef", field) for field in ("kind", "name"))
@@ -41,7 +60,7 @@ def grants_of(objects: Objects) -> Grants:
             grants.setdefault(CONTROLLER, set()).update(permissions_of(manifest))
         for subject in manifest.get("subjects") or ():
             holder = Key("", subject["kind"], subject.get("namespace", ""), subject["name"])
-            grants.setdefault(holder, set()).update(permissions_of(objects.get(role_of(key, manifest), {})))
+            grants.setdefault(holder, set()).update(permissions_of(objects.get(role_of(key, manifest), {}), key.namespace))
     return grants
 
 
@@ -56,11 +75,16 @@ def gained(before: Objects, after: Objects) -> Grants:
 
 
 def interim_roles(live: Objects, wanted: Objects) -> dict[Key, Manifest]:
-    """The wanted objects until the parents are Ready. A root binding still lists the old Roles, which keeps them."""
+    """The wanted objects until the parents are Ready. A root binding still lists the old roles, which keeps them."""
     return {
-        key: listing(manifest, [*live, *wanted]) if has_list(manifest) else widened(live.get(key), manifest)
+        key: listing(manifest, [*_kept(live, manifest), *wanted]) if has_list(manifest) else widened(live.get(key), manifest)
         for key, manifest in wanted.items()
     }
+
+
+def _kept(live: Objects, root: Manifest) -> list[Key]:
+    """The old objects without the bindings of a former ServiceAccount. A tenant could keep those by making the parent fail."""
+    return [key for key, manifest in live.items() if manifest.get("subjects", root["subjects"]) == root["subjects"]]
 
 
 def widened(live: Manifest | None, wanted: Manifest) -> Manifest:

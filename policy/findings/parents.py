@@ -42,6 +42,10 @@ _WARNINGS = {
     Reason.HANDOVER_PENDING: _Warning(Urgency.NOTE, "Old targets stay until another parent takes them over."),
     Reason.CONTENTS_PENDING: _Warning(Urgency.NOTE, "Old targets stay because of their contents."),
     Reason.KEPT_SINCE_UPGRADE: _Warning(Urgency.NOTE, "Old targets have stayed since the upgrade."),
+    Reason.ACCOUNT_EXPOSED: _Warning(Urgency.NOTE, "A tenant can use its ServiceAccount.", "Move the ServiceAccount."),
+    Reason.ROLE_DELETION_PENDING: _Warning(
+        Urgency.NOTE, "Deleted roles stay for its targets.", "Delete the parent too, or let it prune its old targets."
+    ),
     Reason.CLOSED_SINCE_UPGRADE: _Warning(
         Urgency.NOTE, "Namespaces have been left out since the upgrade.", "Edit the spec of the parent to include them."
     ),

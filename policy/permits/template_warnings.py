@@ -12,6 +12,7 @@ from policy.permits.summary import joined
 SUMMARIES = {
     Reason.REVIEWER_ROLE_MISSING: "Its approvers may lack the reviewer role.",
     Reason.JOB_QUOTA_LOW: "A quota of Jobs can make its permits fail.",
+    Reason.ACCOUNT_EXPOSED: "A tenant can use its ServiceAccount.",
 }
 """The types of the conditions that a template has while the warning applies."""
 

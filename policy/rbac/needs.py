@@ -10,9 +10,9 @@ from enum import StrEnum
 from itertools import product
 from typing import Any, NamedTuple
 
-from apis.intent import Creation, Deletion, Family, Group, Policy, Query
+from apis.intent import Creation, Deletion, Family, Group, Identity, Policy, Query
 from apis.kind import find
-from apis.meta import GROUP, RBAC, TENANT_LABEL, Manifest, split_api_version, text_at
+from apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, TENANT_LABEL, Manifest, split_api_version, text_at
 from apis.record import Record
 from apis.values import value_class
 from policy.kube.jobs import JOB
@@ -35,11 +35,17 @@ _BY_HAND = "grant that with a role of your own"
 
 
 class RoleScope(StrEnum):
-    """Whether the namespaces that a cluster-scoped parent names get Roles, which exist only as long as their namespace."""
+    """Whether the namespaces that a cluster-scoped parent names get RoleBindings, which exist only as long as they do."""
 
     AUTO = "auto"
     CLUSTER = "cluster"
     NAMESPACE = "namespace"
+
+    def resolved(self, account: Identity) -> "RoleScope":
+        """The scope for a ServiceAccount. By default, only one that no team can use gets more than its parent names."""
+        if self is not RoleScope.AUTO:
+            return self
+        return RoleScope.CLUSTER if account.namespace == ACCOUNTS_NAMESPACE else RoleScope.NAMESPACE
 
 
 class ResourceName(NamedTuple):
@@ -330,26 +336,13 @@ class _Collector:
 
     def result(self) -> Needs:
         permissions = self.found.permissions if self.outline.may_escalate else self._for_tenants()
-        if not self.outline.home:
-            permissions = self._without_new_namespaces(permissions)
-        if self.outline.may_escalate and self.outline.scope is not RoleScope.NAMESPACE:
-            permissions = self._lasting(permissions)
+        if self.outline.may_escalate and self.outline.scope is RoleScope.CLUSTER:
+            permissions = {each._replace(namespace="") for each in permissions}
         self._warn_of_secrets(permissions)
         if any(each.verb == "bind" and not each.name for each in permissions):
             self._warn("", "the output has the verb bind without resourceNames, which can grant any role: review it")
         used = self.found.resources & {(each.group, each.resource) for each in permissions}
         return Needs(permissions, used, list(dict.fromkeys(self.found.warnings)), self.found.gaps)
-
-    def _lasting(self, permissions: set[Permission]) -> set[Permission]:
-        """Make the permissions cluster-wide that the targets' namespaces would lack if they were created later, or again."""
-        if self.outline.scope is RoleScope.CLUSTER:
-            return {each._replace(namespace="") for each in permissions}
-        named = {name for target in self.targets for name in target.namespaces} - {""}
-        local = {each for each in permissions if each.namespace in named and each.broader().isdisjoint(permissions)}
-        if risky := {each.namespace for each in local if not each.name or each.group == RBAC}:
-            remedy = "apply the output again after that namespace is created, or use --scope cluster"
-            self._warn("", f"the Role in namespace {some(sorted(risky))} exists only as long as its namespace: {remedy}")
-        return {each._replace(namespace="") if each in local and each.namespace not in risky else each for each in permissions}
 
     def _warn_of_secrets(self, permissions: set[Permission]) -> None:
         places = {each.namespace for each in permissions if (each.group, each.resource, each.name) == ("", "secrets", "")}
@@ -371,18 +364,6 @@ class _Collector:
             listed = some(sorted(set(map(str, refused))))
             self._warn("", f"tenants can use its ServiceAccount, so the output leaves out {listed}: if that is safe, {_BY_HAND}")
         return self.found.permissions - refused
-
-    def _without_new_namespaces(self, permissions: set[Permission]) -> set[Permission]:
-        """Make permissions cluster-wide if the parent creates their namespace, because no Role can be applied there yet."""
-        created = (target for target in self.targets if target.kind == _NAMESPACE and target.policy.creation != Creation.MERGE)
-        new = {name for target in created for name in self._values(target.name)}
-        new &= {each.namespace for each in permissions} - {""}
-        if new:
-            remedy = "to get a Role instead, create the namespace elsewhere"
-            self._warn(
-                "", f"it creates namespace {some(sorted(new))}, so its permissions there apply to all namespaces: {remedy}"
-            )
-        return {each._replace(namespace="") if each.namespace in new else each for each in permissions}
 
 
 def _has_role(roles: Iterable[_Target], binding: _Target, kind: str, name: str) -> bool:

@@ -1,6 +1,6 @@
 """Single RBAC permissions, and the roles and bindings that grant them."""
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import product
 from typing import NamedTuple
 
@@ -71,9 +71,9 @@ def rules(permissions: Iterable[Permission]) -> list[Manifest]:
     ]
 
 
-def permissions_of(role: Manifest) -> set[Permission]:
-    """The single permissions of a role."""
-    namespace = text_at(role, "metadata", "namespace")
+def permissions_of(role: Manifest, bound_in: str = "") -> set[Permission]:
+    """The single permissions of a role. A RoleBinding limits those of a ClusterRole to the namespace `bound_in`."""
+    namespace = text_at(role, "metadata", "namespace") or bound_in
     found = set[Permission]()
     for rule in role.get("rules") or ():
         groups, names = (rule.get(field) or [""] for field in ("apiGroups", "resourceNames"))
@@ -82,13 +82,18 @@ def permissions_of(role: Manifest) -> set[Permission]:
     return found
 
 
-def roles_and_bindings(name: str, account: Identity, permissions: Collection[Permission]) -> Iterator[Manifest]:
-    """A Role for each namespace, a ClusterRole for the rest, and their bindings. No rule repeats what another one grants."""
-    by_namespace: dict[str, list[Permission]] = {}
+def by_namespace(permissions: Collection[Permission]) -> dict[str, list[Permission]]:
+    """The permissions in each namespace, and under "" in the whole cluster. None repeats what another one grants."""
+    found: dict[str, list[Permission]] = {}
     for each in sorted(permissions):
         if not any(other in permissions for other in each.broader()):
-            by_namespace.setdefault(each.namespace, []).append(each)
-    for namespace, granted in by_namespace.items():
+            found.setdefault(each.namespace, []).append(each)
+    return found
+
+
+def roles_and_bindings(name: str, account: Identity, permissions: Collection[Permission]) -> Iterator[Manifest]:
+    """A Role for each namespace, a ClusterRole for the rest, and their bindings."""
+    for namespace, granted in by_namespace(permissions).items():
         kind = "Role" if namespace else "ClusterRole"
         yield rbac_object(kind, name, namespace) | {"rules": rules(granted)}
         yield binding(name, kind, account, namespace)
@@ -110,6 +115,12 @@ def binding(name: str, role_kind: str, account: Identity, namespace: str = "") -
         "roleRef": {"apiGroup": RBAC, "kind": role_kind, "name": name},
         "subjects": [{"kind": "ServiceAccount", "name": account.name, "namespace": account.namespace}],
     }
+
+
+def annotated(manifest: Manifest, annotations: Mapping[str, str]) -> Manifest:
+    """The object with these annotations too."""
+    merged = {**manifest["metadata"].get("annotations", {}), **annotations}
+    return manifest | {"metadata": manifest["metadata"] | {"annotations": merged}}
 
 
 def rbac_object(kind: str, name: str, namespace: str = "") -> Manifest:

@@ -1,17 +1,27 @@
-"""The root binding of a parent lists the namespaces of its generated Roles, which shows those of an earlier output.
+"""The root binding lists the current roles of a parent, which shows those of an earlier output.
 
 It has the scope of its parent: the cluster, or the parent's namespace. A tenant therefore cannot forge that of another parent.
+
+| The output for | has | and its root binding lists |
+| --- | --- | --- |
+| a cluster-scoped parent or template | ClusterRoles with a digest in their names | each role and binding, in `ROLE_LIST` |
+| a namespaced parent; any parent in release 0.5.0 | a Role in each namespace | the namespaces, in `ROLE_NAMESPACES` |
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from typing import Any
 
 from apis.intent import Identity
 from apis.kind import Parent
 from apis.meta import GROUP, RBAC, Key, Manifest, Ref, text_at
-from policy.rbac.generated import parent_of_role, role_name
-from policy.rbac.permissions import binding, rbac_object
-from policy.rbac.prune_roles import PRUNE_ROLE, main_binding
+from policy.rbac.generated import GRANT, PRUNE, WATCH, parent_of_role, role_name, split_name
+from policy.rbac.permissions import Permission, annotated, binding, by_namespace, rbac_object, rules
+from policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role, prune_rules
+from policy.ssa.payload import digest_of
 from policy.tenancy import terminating
+
+ROLE_LIST = f"{GROUP}/roles"
+"""The annotation of a root binding with the other objects of the output, as `NAMESPACE/SUFFIX` and separated by commas."""
 
 ROLE_NAMESPACES = f"{GROUP}/role-namespaces"
 """The annotation of a root binding with the other namespaces of the output, separated by commas."""
@@ -21,66 +31,120 @@ _UNKNOWN = "Unknown"  # replaces the list if the output may lack namespaces
 Roles = Mapping[Key, Manifest]
 
 
+def cluster_roles(
+    name: str, account: Identity, permissions: Collection[Permission], watch: Manifest | None, *, prunes: bool
+) -> list[Manifest]:
+    """The root, and ClusterRoles with their bindings. With `prunes`, each role that writes targets has a prune role.
+
+    A namespace admin can bind any role whose permissions they have. The name of a role therefore changes with its rules.
+    """
+    objects = []
+    for namespace, granted in by_namespace(permissions).items():
+        parts = {GRANT: rules(granted), PRUNE: prune_rules(rules(granted)) if prunes else []}
+        for prefix, part in parts.items():
+            if part:
+                role = _with_digest(name, prefix, [account.user, part, bool(namespace)])
+                objects += [rbac_object("ClusterRole", role) | {"rules": part}, binding(role, "ClusterRole", account, namespace)]
+    if watch is not None:
+        objects.append(watch | {"metadata": watch["metadata"] | {"name": _with_digest(name, WATCH, watch["rules"])}})
+    found = {Ref.of(each).key: each for each in objects}  # namespaces with the same rules share a role
+    root = listing(binding(name, "ClusterRole", account), found)
+    return [rbac_object("ClusterRole", name) | {"rules": []}, root, *found.values()]
+
+
+def _with_digest(name: str, prefix: str, content: list[Any]) -> str:
+    return f"{name}:{prefix}{digest_of(content)}"
+
+
 def with_root_binding(objects: Iterable[Manifest], parent: Parent, account: Identity, *, complete: bool) -> list[Manifest]:
-    """The output of `roles_and_bindings` with a root binding. Its role is empty if the parent needs no permission there."""
+    """The Roles of a namespaced parent with a root binding. Its role is empty if the parent needs no permission there."""
     name = role_name(parent)
-    kind = "Role" if parent.namespace else "ClusterRole"
-    root = binding(name, kind, account, parent.namespace)
-    role = rbac_object(kind, name, parent.namespace) | {"rules": []}
+    root = binding(name, "Role", account, parent.namespace)
+    role = rbac_object("Role", name, parent.namespace) | {"rules": []}
     found = {Ref.of(each).key: each for each in (role, root, *objects)}
-    found[Ref.of(root).key] = listing(root, found) if complete else _annotated(root, _UNKNOWN)
+    found[Ref.of(root).key] = listing(root, found) if complete else annotated(root, {ROLE_NAMESPACES: _UNKNOWN})
     return list(found.values())
 
 
 def listing(root: Manifest, keys: Iterable[Key]) -> Manifest:
-    """A root binding that lists the namespaces of its roles among these objects."""
+    """A root binding that lists those of these objects that belong to it."""
     own = Ref.of(root)
-    namespaces = {key.namespace for key in keys if key.name == own.name} - {"", own.namespace}
-    return _annotated(root, ",".join(sorted(namespaces)))
+    if own.namespace:
+        namespaces = {key.namespace for key in keys if key.name == own.name} - {"", own.namespace}
+        return annotated(root, {ROLE_NAMESPACES: ",".join(sorted(namespaces))})
+    entries = {_entry(key) for key in keys if root_binding(key) == own.key} - {_entry(own.key)}
+    return annotated(root, {ROLE_LIST: ",".join(sorted(entries))})
 
 
-def _annotated(root: Manifest, value: str) -> Manifest:
-    annotations = root["metadata"].get("annotations", {}) | {ROLE_NAMESPACES: value}
-    return root | {"metadata": root["metadata"] | {"annotations": annotations}}
+def _entry(key: Key) -> str:
+    return f"{key.namespace}/{split_name(key.name)[1]}"
 
 
 def has_list(manifest: Manifest) -> bool:
     """Whether an object has the list of a root binding. The output of releases before 0.5.0 has none."""
     annotations: Mapping[str, str] = manifest["metadata"].get("annotations") or {}
-    return annotations.get(ROLE_NAMESPACES, _UNKNOWN) != _UNKNOWN
+    return _lists_roles(manifest) or annotations.get(ROLE_NAMESPACES, _UNKNOWN) != _UNKNOWN
+
+
+def _lists_roles(root: Manifest) -> bool:
+    return ROLE_LIST in (root["metadata"].get("annotations") or {}) and not root["metadata"].get("namespace")
+
+
+def listed_namespaces(root: Manifest) -> set[str]:
+    """The namespaces in which a root binding that `has_list` has recorded objects."""
+    text = text_at(root, "metadata", "annotations", ROLE_LIST if _lists_roles(root) else ROLE_NAMESPACES)
+    return {entry.partition("/")[0] for entry in text.split(",")} - {""}
 
 
 def root_binding(key: Key) -> Key:
-    """The root binding for a generated role or binding of a parent."""
+    """The root binding for a generated role or binding."""
     parent = parent_of_role(key.name)
-    home = parent.namespace if parent else ""
-    return Key(RBAC, "RoleBinding" if home else "ClusterRoleBinding", home, (main_binding(key) or key).name)
+    return _binding_in(parent.namespace if parent else "", split_name(key.name)[0])
+
+
+def _binding_in(namespace: str, name: str) -> Key:
+    return Key(RBAC, "RoleBinding" if namespace else "ClusterRoleBinding", namespace, name)
+
+
+def main_binding(key: Key) -> Key:
+    """The binding beside a prune role, which names it if the root binding lists only namespaces."""
+    return _binding_in(key.namespace, split_name(key.name)[0])
 
 
 def is_replaced(key: Key, roles: Roles) -> bool:
-    """Whether an object's namespace has left the output, or whether it is a prune role that no binding names."""
-    if _is_unlisted(key, roles) and has_list(roles[root_binding(key)]):
+    """Whether an object has left the output. A prune role has also left it if no binding names it."""
+    root = root_binding(key)
+    if _exists(root, roles) and _lists_roles(roles[root]):
+        return _entry(key) != _entry(root) and not _is_listed(_entry(key), roles[root], ROLE_LIST)
+    must_be_listed = key.namespace not in ("", root.namespace) and _exists(root, roles) and has_list(roles[root])
+    if must_be_listed and not _is_listed(key.namespace, roles[root], ROLE_NAMESPACES):
         return True
-    main = main_binding(key)
-    return main is not None and current_prune_role(main, roles) != key.name
+    return is_prune_role(key) and named_prune_role(main_binding(key), roles) != key.name
 
 
-def is_revoked(key: Key, roles: Roles) -> bool:
-    """Whether the binding to which a prune role belongs was deleted, although no other output was applied."""
-    return not _exists(main_binding(key) or key, roles) and not _is_unlisted(key, roles)
+def _is_listed(entry: str, root: Manifest, annotation: str) -> bool:
+    return f",{entry}," in f",{text_at(root, 'metadata', 'annotations', annotation)},"
 
 
-def current_prune_role(main: Key, roles: Roles) -> str:
-    """The name of the prune role of a generated binding, or "" if it has none."""
+def naming_binding(key: Key, roles: Roles) -> Key:
+    """The binding that names a prune role as the current one."""
+    root = root_binding(key)
+    return root if root in roles and _lists_roles(roles[root]) else main_binding(key)
+
+
+def named_prune_role(main: Key, roles: Roles) -> str:
+    """The name of the prune role in the annotation of a binding, or "" if it has none."""
     return text_at(roles[main], "metadata", "annotations", PRUNE_ROLE) if _exists(main, roles) else ""
 
 
-def _is_unlisted(key: Key, roles: Roles) -> bool:
-    root = root_binding(key)
-    if key.namespace in ("", root.namespace) or not _exists(root, roles):
-        return False
-    listed = text_at(roles[root], "metadata", "annotations", ROLE_NAMESPACES)
-    return f",{key.namespace}," not in f",{listed},"
+def current_prune_bindings(root: Key, namespaces: Collection[str], roles: Roles) -> Iterator[Key]:
+    """The bindings of the prune roles in these namespaces that are neither replaced nor deleted. "" stands for the cluster."""
+    if _exists(root, roles) and _lists_roles(roles[root]):
+        entries = (entry.partition("/") for entry in text_at(roles[root], "metadata", "annotations", ROLE_LIST).split(","))
+        named = [_binding_in(namespace, f"{root.name}:{suffix}") for namespace, _, suffix in entries if namespace in namespaces]
+    else:
+        named = [_binding_in(namespace, named_prune_role(_binding_in(namespace, root.name), roles)) for namespace in namespaces]
+    return (key for key in named if is_prune_role(key) and _exists(key, roles) and not is_replaced(key, roles))
 
 
 def _exists(key: Key, roles: Roles) -> bool:

@@ -6,6 +6,7 @@ from apis.meta import Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.stakater.v2template import EVERYWHERE, NamespaceList, TargetNamespaces
+from policy.accounts_namespace import check_outside
 
 
 def check_target(targets: TargetNamespaces | None, template: Ref, namespace: str, labels: Mapping[str, str]) -> None:
@@ -42,6 +43,7 @@ def check_output(ref: Ref, reserved: frozenset[str], source: str) -> None:
 
     For all other namespaces, the ServiceAccount's permissions decide.
     """
+    check_outside(ref, reserved, source)
     namespace = ref.name if (ref.group, ref.kind) == ("", "Namespace") else ref.namespace
     if namespace in reserved:
         what = f"{source}: {ref.api_version}/{ref.kind} {ref.name}"

@@ -5,9 +5,8 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from apis.copyhold.globaltenantresource import KIND as GLOBAL
-from apis.copyhold.tenantresource import KIND as LOCAL
 from apis.kind import EVERY, Parent, parents
-from policy.rbac.generated import is_needed, parent_of_role, role_name
+from policy.rbac.generated import TEMPLATES, awaits_parent, parent_of_role, role_name
 
 DELETED = datetime(2026, 1, 1, tzinfo=UTC)
 
@@ -17,7 +16,7 @@ def parent(kind, **metadata):
     return Parent(kind, {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": metadata})
 
 
-@pytest.mark.parametrize("kind", parents(EVERY), ids=str)
+@pytest.mark.parametrize("kind", [*parents(EVERY), *TEMPLATES], ids=str)
 def test_the_name_of_a_role_identifies_its_parent(kind):
     name = role_name(parent(kind))
     assert parent_of_role(name) == parent_of_role(f"{name}:watch") == parent(kind).ref.key
@@ -31,9 +30,7 @@ def test_the_name_of_a_role_identifies_its_parent(kind):
         (parent(GLOBAL), 29, True),
         (parent(GLOBAL), 30, False),
         (parent(GLOBAL, deletionTimestamp="x"), 9999, True),
-        (parent(LOCAL, deletionTimestamp="x"), 599, True),
-        (parent(LOCAL, deletionTimestamp="x"), 600, False),
     ],
 )
 def test_a_deleted_role_stays_only_for_a_deleted_parent(owner, seconds, stays):
-    assert is_needed(owner, DELETED, DELETED, DELETED + timedelta(seconds=seconds)) == stays
+    assert awaits_parent(owner, DELETED, DELETED + timedelta(seconds=seconds)) == stays

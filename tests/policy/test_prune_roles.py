@@ -6,7 +6,7 @@ from apis.intent import Identity
 from apis.meta import RBAC, Key, Ref
 from apis.record import Change, Record
 from policy.rbac.permissions import WRITE, Permission, permissions_of, roles_and_bindings
-from policy.rbac.prune_roles import main_binding, needs_old_role, with_prune_roles
+from policy.rbac.prune_roles import is_prune_role, needs_old_role, with_prune_roles
 
 NAME = "copyhold:globaltenantresource:app"
 
@@ -30,24 +30,28 @@ def test_its_name_changes_with_its_rules_and_its_service_account():
 @pytest.mark.parametrize("name", [NAME, "copyhold:globaltenantresource:prune-1", "copyhold:tenantresource:prune-a:prune-b"])
 def test_the_name_of_a_parent_does_not_make_a_prune_role(name):
     for other in (name, f"{name}:watch"):
-        assert main_binding(Key(RBAC, "Role", "shop", other)) is None
-    assert main_binding(Key(RBAC, "Role", "shop", f"{name}:prune-1")) == Key(RBAC, "RoleBinding", "shop", name)
+        assert not is_prune_role(Key(RBAC, "Role", "shop", other))
+    assert is_prune_role(Key(RBAC, "Role", "shop", f"{name}:prune-1"))
 
 
 @pytest.mark.parametrize(
-    ("name", "fields", "needed"),
+    ("name", "fields", "bound_in", "needed"),
     [
-        ("dropped", {"uid": "1"}, True),
-        ("dropped", {"pending": True}, True),
-        ("dropped", {}, False),
-        ("kept", {"uid": "1"}, False),
-        ("kept", {"uid": "1", "change": Change(1)}, True),
-        ("other", {"uid": "1", "change": Change(1)}, False),
+        ("dropped", {"uid": "1"}, "", True),
+        ("dropped", {"pending": True}, "", True),
+        ("dropped", {}, "", False),
+        ("kept", {"uid": "1"}, "shop", False),
+        ("kept", {"uid": "1"}, "blog", True),
+        ("kept", {"uid": "1", "change": Change(1)}, "", False),
+        pytest.param(
+            "kept", {"uid": "1", "change": Change(1)}, "shop", True, id="withdrawn, and a tenant can forge the new role"
+        ),
+        ("other", {"uid": "1", "change": Change(1)}, "", False),
     ],
 )
-def test_a_target_needs_the_old_role_if_it_is_withdrawn_or_has_no_other(name, fields, needed):
+def test_a_target_needs_the_old_role_if_it_has_no_other(name, fields, bound_in, needed):
     record = Record(
         ref=Ref("", "v1", "Secret", "shop", name), resource="secrets", cluster_scoped=False, unit="shop", tenant="", **fields
     )
-    old, current = (permissions_of(printed(*names)[2]) for names in (["kept", "dropped"], ["kept"]))
+    old, current = permissions_of(printed("kept", "dropped")[2]), permissions_of(printed("kept")[2], bound_in)
     assert needs_old_role(record, old, current) == needed

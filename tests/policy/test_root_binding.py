@@ -2,10 +2,11 @@
 
 import pytest
 
+from apis.intent import Identity
 from apis.meta import RBAC, Key, Ref
 from policy.apply.grants import interim_roles
-from policy.rbac.permissions import rbac_object
-from policy.rbac.root_binding import ROLE_NAMESPACES, is_replaced, is_revoked
+from policy.rbac.permissions import WRITE, Permission, rbac_object
+from policy.rbac.root_binding import ROLE_LIST, ROLE_NAMESPACES, cluster_roles, is_replaced
 
 GLOBAL = "copyhold:globaltenantresource:app"
 LOCAL = "copyhold:tenantresource:home:app"
@@ -35,11 +36,33 @@ def test_a_role_is_replaced_if_its_root_binding_omits_it(name, namespace, roles,
     assert is_replaced(Key(RBAC, "Role" if namespace else "ClusterRole", namespace, name), roles) == replaced
 
 
-def test_a_forged_binding_does_not_turn_a_revocation_into_an_edit():
-    roles = bound(GLOBAL, "", "a") | bound(GLOBAL, "other", "")
-    assert is_revoked(Key(RBAC, "Role", "a", f"{GLOBAL}:prune-1"), roles)
+def output(*namespaces, account="sa"):
+    granted = {Permission(namespace, "", "secrets", "db", verb) for namespace in namespaces for verb in WRITE}
+    return {Ref.of(each).key: each for each in cluster_roles(GLOBAL, Identity("platform", account), granted, None, prunes=True)}
 
 
-def test_apply_keeps_the_old_roles_until_the_parent_is_ready():
-    live = bound(GLOBAL, "a", None)
-    assert not is_replaced(*live, interim_roles(live, bound(GLOBAL, "", "")))
+def replaced(keys, roles):
+    return {(key.kind, key.namespace) for key in keys if is_replaced(key, roles)}
+
+
+def test_namespaces_share_their_cluster_roles_and_only_the_bindings_of_a_leaver_are_replaced():
+    assert [key.kind for key in output("a", "b")].count("ClusterRole") == 3
+    assert replaced(output("a", "b"), output("a")) == {("RoleBinding", "b")}
+    assert replaced(output(""), output("a")) == {("ClusterRole", ""), ("ClusterRoleBinding", "")}
+
+
+def test_the_roles_of_release_0_5_0_are_replaced_by_the_new_form():
+    old = [Key(RBAC, "Role", "a", GLOBAL), Key(RBAC, "ClusterRoleBinding", "", f"{GLOBAL}:prune-12345678")]
+    assert all(is_replaced(key, output("a")) for key in old)
+
+
+def test_a_tenant_cannot_have_a_cluster_role_deleted_with_a_list_of_its_own():
+    ((key, root),) = bound(LOCAL, "home", None).items()
+    root["metadata"]["annotations"] = {ROLE_LIST: ""}
+    assert not is_replaced(Key(RBAC, "ClusterRole", "", f"{LOCAL}:watch-1"), {key: root})
+
+
+def test_apply_keeps_the_old_roles_until_the_parent_is_ready_but_not_for_a_former_account():
+    live = output("a")
+    assert replaced(live, interim_roles(live, output("b"))) == set()
+    assert replaced(live, interim_roles(live, output("a", account="next"))) == {("RoleBinding", "a")}

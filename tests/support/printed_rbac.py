@@ -9,7 +9,9 @@ from click.testing import CliRunner
 from apis.meta import Manifest, Ref
 from manager.cli.commands import main
 from manager.dryrun.files import parse
-from policy.rbac.prune_roles import main_binding
+from policy.apply.grants import role_of
+from policy.rbac.permissions import WATCH_LABEL
+from policy.rbac.prune_roles import is_prune_role
 from tests.realserver.access import Access
 from tests.support.rbac import in_force
 from tests.support.stage import Stage
@@ -23,14 +25,16 @@ class Printed(NamedTuple):
 
     @property
     def grants(self) -> set[str]:
-        """Each rule as `NAMESPACE RESOURCE[NAMES] VERBS`. The namespace of a ClusterRole is `all`, or `watch`."""
+        """Each rule as `NAMESPACE RESOURCE[NAMES] VERBS`. The namespace of a ClusterRoleBinding is `all`, and may be `watch`."""
+        by_key = {Ref.of(each).key: each for each in self.objects}
+        bound = [(key.namespace or "all", role_of(key, each)) for key, each in by_key.items() if "roleRef" in each]
+        watched = [("watch", key) for key, each in by_key.items() if WATCH_LABEL in each["metadata"]["labels"]]
         return {
-            f"{'watch' if role['metadata']['name'].endswith(':watch') else role['metadata'].get('namespace', 'all')} "
-            f"{(rule.get('resources') or rule['nonResourceURLs'])[0]}[{','.join(rule.get('resourceNames', ()))}] "
+            f"{place} {(rule.get('resources') or rule['nonResourceURLs'])[0]}[{','.join(rule.get('resourceNames', ()))}] "
             f"{','.join(rule['verbs'])}"
-            for role in self.objects
-            if not main_binding(Ref.of(role).key)  # a prune role only repeats permissions
-            for rule in role.get("rules", ())
+            for place, role in (*bound, *watched)
+            if not is_prune_role(role)  # it only repeats permissions
+            for rule in by_key[role]["rules"]
         }
 
 

@@ -9,11 +9,11 @@ from apis.problems import Problem
 from apis.reasons import KEPT
 from manager.apply.change import Change, plan_change, write_change
 from manager.apply.following import follow
-from manager.apply.roles import final_roles, narrow, needed_roles
+from manager.apply.roles import final_roles, narrow, needed_roles, wanted_roles
 from manager.apply.session import Session
 from manager.cli.apply.inputs import opened, read_files, repeatable
 from manager.cli.apply.options import Options
-from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome
+from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome, warn
 from manager.cli.apply.question import ask
 from manager.cli.common import Progress, say
 from manager.dryrun.folder import Folder
@@ -47,7 +47,9 @@ async def apply_objects(session: Session, found: Sequence[Found], options: Optio
         return 1
 
     with repeatable():
-        parents = await write_change(session, change)
+        warnings: list[str] = []
+        parents = await write_change(session, change, warnings)
+        warn(warnings)
         outcomes = await follow(session, parents, options.timeout, show_outcome, _repaired(change))
     failed = (parent for parent, outcome in zip(parents, outcomes, strict=True) if outcome.state is State.FAILED)
     lacking = [parent for parent in failed if await _lacks_roles(session, change, parent, options)]
@@ -74,7 +76,9 @@ async def _lacks_roles(session: Session, change: Change, parent: Parent, options
     if not change.roles.wanted:
         return False
     try:
-        return bool(gained(change.roles.interim, await needed_roles(session, parent, RoleScope(options.scope))))
+        output = await needed_roles(session, parent, RoleScope(options.scope))
+        wanted = await wanted_roles(session.planner.reader, output, change.roles.interim)
+        return bool(gained(change.roles.interim, wanted.writable(wanted.objects)))
     except Problem as problem:
         say(f"copyhold: warning: cannot check the permissions of {parent}: {problem}")
         return False
@@ -96,8 +100,7 @@ def _show_change(change: Change, final: Objects) -> None:
     own = grants_of(roles.live).keys() & final.keys()  # an earlier run has generated them for these parents
     show(grant_lines("grant", granted, existing - own))
     show(grant_lines("revoke", gained(final, roles.live)))
-    for warning in roles.warnings:
-        say(f"copyhold: warning: {warning}")
+    warn(roles.warnings)
 
 
 def _advise(session: Session, change: Change, parent: Parent, outcome: Outcome, *, lacks_roles: bool) -> None:
@@ -111,8 +114,10 @@ def _advise(session: Session, change: Change, parent: Parent, outcome: Outcome, 
 
 
 async def _narrow(session: Session, change: Change, parent: Parent, options: Options) -> None:
-    namespaces = {key.namespace for key in change.roles.interim}
-    show(grant_lines("revoked", await narrow(session, parent, RoleScope(options.scope), namespaces, force=options.force)))
+    warnings: list[str] = []
+    revoked = await narrow(session, parent, RoleScope(options.scope), change.roles.interim, warnings, force=options.force)
+    show(grant_lines("revoked", revoked))
+    warn(warnings)
     current = await session.read(parent) or parent
     if any(condition["type"] in KEPT for condition in current.status.get("conditions") or ()):
         say(f"copyhold: note: {parent} keeps the permissions for its old targets: run this command again after their removal")

@@ -94,7 +94,7 @@ def _split(_context: click.Context, _param: click.Parameter, values: tuple[str, 
     metavar="NAMESPACE,...",
     help="Copy to these namespaces. A * matches any text. Can be repeated.",
 )
-@click.option("--to-all", is_flag=True, help="Copy to all namespaces, except kube-* and the controller's.")
+@click.option("--to-all", is_flag=True, help="Copy to all namespaces, except kube-* and Copyhold's own.")
 @click.option(
     "-l",
     "--selector",
@@ -109,7 +109,7 @@ def _split(_context: click.Context, _param: click.Parameter, values: tuple[str, 
     "--service-account",
     type=account,
     metavar="NAMESPACE/NAME",
-    help="The ServiceAccount that writes the copies. Default: a new one in the namespace of the source.",
+    help="The ServiceAccount that writes the copies. Default: a new one in copyhold-accounts.",
 )
 @click.option("--replace", is_flag=True, help="Replace the options of an earlier run, and delete the copies that they leave out.")
 @click.option("--export", is_flag=True, help="Print the manifests for Git, and write nothing. They do not contain the source.")

@@ -12,13 +12,13 @@ from manager.apply.session import Session
 from manager.cli.apply.applying import apply_objects
 from manager.cli.apply.inputs import namespace_of
 from manager.cli.apply.options import Options
+from manager.cli.apply.output import warn
 from manager.cli.common import say
 from manager.common.yaml_writer import to_yaml
 from manager.dryrun.folder import Folder, selector_of
 from manager.dryrun.manifests import Found
 from manager.dryrun.object_names import named_object
 from manager.dryrun.user_reads import Unreadable
-from manager.inspect.gathering import gather
 from manager.inspect.rbac import rbac
 from policy.account import resolve_account
 from policy.apply.copy_parent import CopyRequest, copy_parent, repeated
@@ -59,8 +59,6 @@ async def copy_object(session: Session, request: CopyRequest, options: Options, 
         raise problem.reworded(f"{problem.denied}, the kind that this command writes: {remedy}") from None
     if live is not None:
         parent = Parent(KIND, copy_parent(repeated(request, live, replaces=replaces)))
-    elif request.account is None:
-        await _check_platform_namespace(session, request.source.namespace)
     resolve_account(parent.intent().identity, "", session.planner.accounts, "--service-account")
 
     found = [Found(parent.object, str(parent))]
@@ -71,17 +69,6 @@ async def copy_object(session: Session, request: CopyRequest, options: Options, 
     if code == 0 and not options.dry_run:
         say(f"The copies follow {request.source}. To delete them, run `copyhold delete {argument(parent)}`")
     return code
-
-
-async def _check_platform_namespace(session: Session, namespace: str) -> None:
-    """A tenant can use every ServiceAccount in its namespaces, and this one may write to the namespaces of others."""
-    planner = session.planner
-    # The plan names the omissions.
-    world = (await gather(planner.reader, planner.tenants, lambda _omission: None, planner.platform)).tenancy
-    if world.unknown or namespace in world.owner:
-        whose = "may belong to a Tenant" if world.unknown else f"belongs to Tenant {world.owner[namespace]}"
-        remedy = "set --service-account NAMESPACE/NAME, with a namespace of the platform"
-        raise Invalid(Reason.INVALID, f"namespace {namespace} {whose}, whose users could use the copy's permissions: {remedy}")
 
 
 async def _check_keys(session: Session, request: CopyRequest) -> None:
@@ -98,7 +85,6 @@ async def _export(session: Session, parent: Parent, files: Folder, options: Opti
     manifests = [parent.object]
     if not options.skip_rbac:
         output = await rbac(session.planner_for([parent], files), [parent.ref], RoleScope(options.scope))
-        for warning in dict.fromkeys(output.warnings + output.notes):
-            say(f"copyhold: warning: {warning}")
+        warn(output.warnings + output.notes)
         manifests = [*output.objects.values(), parent.object]
     click.echo("".join(f"---\n{to_yaml(manifest)}" for manifest in manifests), nl=False)

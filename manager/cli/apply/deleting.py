@@ -5,17 +5,19 @@ from apis.problems import Gone, Invalid
 from apis.reasons import Reason
 from manager.apply.change import parents_in
 from manager.apply.following import follow
-from manager.apply.removal import Removal, delete_parent, delete_roles, plan_removal
+from manager.apply.removal import Removal, delete_parent, end_with_parent, plan_removal
+from manager.apply.roles import delete_roles
 from manager.apply.session import Session
 from manager.cli.apply.inputs import namespace_of, opened, read_files, repeatable
 from manager.cli.apply.options import Options
-from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome
+from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome, warn
 from manager.cli.apply.question import ask
 from manager.cli.common import Progress, say
 from manager.inspect.rbac import takes
 from manager.kube.resources import SERVICE_ACCOUNTS
 from policy.apply.grants import Objects, belongs_to, grants_of, is_generated
 from policy.apply.progress import State
+from policy.plan.messages.failures import counted, some
 
 
 async def delete_parents(names: tuple[str, ...], paths: tuple[str, ...], options: Options) -> int:
@@ -28,8 +30,9 @@ async def delete_parents(names: tuple[str, ...], paths: tuple[str, ...], options
             removal = await plan_removal(session, named, skip_rbac=options.skip_rbac, force=options.force)
         _report_missing(named, removal)
         show(forecast_lines(removal.forecast))
-        show(object_lines([("delete", parent.ref.key) for parent in removal.parents], "delete", len(removal.roles)))
-        show(grant_lines("revoke", grants_of(removal.roles)))
+        show(object_lines([("delete", parent.ref.key) for parent in removal.parents], "delete", len(removal.roles.own)))
+        show(grant_lines("revoke", grants_of(removal.roles.own)))
+        warn(removal.roles.warnings)
         if options.dry_run:
             return 0
         if not ask(f"Delete this from {session.server}?", yes=options.yes):
@@ -63,27 +66,51 @@ async def _named(session: Session, text: str, options: Options) -> Parent:
 def _report_missing(named: list[Parent], removal: Removal) -> None:
     existing = {parent.ref.key for parent in removal.parents}
     for parent in named:
-        if parent.ref.key not in existing and not any(belongs_to(key, parent) for key in removal.roles):
-            if not existing and not removal.roles:
+        if parent.ref.key not in existing and not any(belongs_to(key, parent) for key in removal.roles.own):
+            if not existing and not removal.roles.own:
                 raise Gone(f"{parent} does not exist: check the name with `kubectl get {parent.kind.crd_name} -A`")
             say(f"copyhold: note: {parent} does not exist")
 
 
 async def _delete(session: Session, named: list[Parent], removal: Removal, options: Options) -> int:
+    is_left_to_controller = await end_with_parent(session, removal.roles.own)
     for parent in removal.parents:
         await delete_parent(session, parent)
     outcomes = await follow(session, removal.parents, options.timeout, show_outcome)
     for parent, outcome in zip(removal.parents, outcomes, strict=True):
         show_outcome(parent, outcome)
         if outcome.state is not State.DELETED:
-            say_next_step(parent, outcome, session.planner.accounts.manager_namespace)
+            say_next_step(parent, outcome, session.planner.accounts.manager_namespace, must_repeat=not is_left_to_controller)
+
+    code = exit_code(outcomes, State.DELETED)
     for parent in named:
-        if deleted := await delete_roles(session, parent, removal.roles):
-            say(f"The generated roles of {parent} are deleted")
-            await _name_accounts(session, deleted)
-        elif any(belongs_to(key, parent) for key in removal.roles):
+        own = {key: manifest for key, manifest in removal.roles.own.items() if belongs_to(key, parent)}
+        if not own:
+            continue
+        if await session.read(parent) is None:
+            code = await _delete_roles(session, parent, own, removal) or code
+        elif is_left_to_controller:
+            say(f"copyhold: note: the controller deletes the generated roles of {parent} after that parent")
+        else:
             say(f"copyhold: note: {parent} keeps its generated roles until this command finds it deleted")
-    return exit_code(outcomes, State.DELETED)
+    return code
+
+
+async def _delete_roles(session: Session, parent: Parent, own: Objects, removal: Removal) -> int:
+    """Delete the roles of a deleted parent, and return the exit code."""
+    warnings: list[str] = []
+    left = await delete_roles(session, own, warnings)
+    warn(warnings)
+    if left:
+        say(f"copyhold: {some([str(key) for key in left])} may still grant permissions of {parent}: run this command again")
+    elif any(belongs_to(key, parent) for key in removal.roles.similar):
+        say(f"{counted(len(own), 'generated RBAC object')} of {parent} deleted; those in the warnings above stay")
+    elif searched := removal.roles.searched:
+        say(f"The generated roles of {parent} in namespace {some(searched, 10)} are deleted; you may not list all namespaces")
+    else:
+        say(f"The generated roles of {parent} are deleted")
+    await _name_accounts(session, own)
+    return int(bool(left))
 
 
 async def _name_accounts(session: Session, deleted: Objects) -> None:

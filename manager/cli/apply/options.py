@@ -38,7 +38,7 @@ scope_option = click.option(
     type=click.Choice(["auto", "cluster", "namespace"]),
     default="auto",
     show_default=True,
-    help="Whether a ClusterRole or Roles grant the permissions in named namespaces, as in `copyhold rbac`.",
+    help="Whether the permissions for named namespaces apply only there, or in the whole cluster, as in `copyhold rbac`.",
 )
 
 
@@ -50,7 +50,11 @@ def shared_options(command: Callable[..., None]) -> Callable[..., None]:
         yes_option,
         click.option("--dry-run", is_flag=True, help="Show the plan and the permissions, and write nothing."),
         click.option("--skip-rbac", is_flag=True, help="Leave the ServiceAccount and its roles to an administrator."),
-        click.option("--force", is_flag=True, help="Also change objects that Flux, Argo CD or Helm manages."),
+        click.option(
+            "--force",
+            is_flag=True,
+            help="Also change objects that Flux, Argo CD or Helm manages, and accept a ServiceAccount that a team can use.",
+        ),
         timeout_option(300, "How long to wait for the controller."),
         kubeconfig_option,
         context_option,

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from apis.kind import Parent
-from apis.meta import Key
+from apis.meta import ACCOUNTS_NAMESPACE, Key
 from manager.apply.session import Forecast
 from manager.cli.common import NEEDS_USER, put, say
 from manager.cli.plan_output import PlanLine, text
@@ -20,6 +20,12 @@ _STYLES = {State.READY: "green", State.DELETED: "green", State.FAILED: "red", St
 def show(lines: Iterable[PlanLine]) -> None:
     """Print the lines on standard output."""
     put((line.text, line.style) for line in lines)
+
+
+def warn(warnings: Iterable[str]) -> None:
+    """Print each warning once, on standard error."""
+    for warning in dict.fromkeys(warnings):
+        say(f"copyhold: warning: {warning}")
 
 
 def forecast_lines(forecast: Forecast) -> Iterator[PlanLine]:
@@ -49,7 +55,8 @@ def grant_lines(verb: str, grants: Grants, existing: Collection[Key] = ()) -> It
         yield from (row(verb, line, "") for line in _described(permissions))
         if holder in existing:
             yield row("warning", "the ServiceAccount already exists: all its users get these permissions", "yellow")
-        if verb == "grant" and holder.namespace and any(each.namespace != holder.namespace for each in permissions):
+        has_users = holder.namespace not in ("", ACCOUNTS_NAMESPACE)
+        if verb == "grant" and has_users and any(each.namespace != holder.namespace for each in permissions):
             yield row("note", f"every user who can run Pods in namespace {holder.namespace} can use them", "dim")
 
 
@@ -72,13 +79,13 @@ def show_outcome(parent: Parent, outcome: Outcome) -> None:
     put([(f"{parent} {outcome.state}: {outcome.message}".removesuffix(": "), _STYLES.get(outcome.state, "dim"))])
 
 
-def say_next_step(parent: Parent, outcome: Outcome, controller_namespace: str) -> None:
-    """Name the next command for a parent that has not reached its goal."""
+def say_next_step(parent: Parent, outcome: Outcome, controller_namespace: str, *, must_repeat: bool = True) -> None:
+    """Name the next command for a parent that has not reached its goal. Without `must_repeat`, the controller completes it."""
     name = argument(parent)
     step = f"run `{confirm_command(parent)}`" if outcome.needs_confirmation else "follow the message above"
     steps = {
         State.UNOBSERVED: f"no controller has answered in time: check it with `kubectl get pods -n {controller_namespace}`",
-        State.NEEDS_USER: f"{step}, and then run this command again",
+        State.NEEDS_USER: f"{step}, and then run this command again" if must_repeat else step,
         State.FAILED: f"fix the cause, and run this command again; `kubectl describe {name}` has the details",
         State.DELETED: "another client has deleted it: run this command again",
     }

@@ -5,6 +5,7 @@ from collections.abc import Callable, Mapping
 from datetime import datetime
 from typing import Any
 
+from apis.kind import Parent
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
@@ -15,7 +16,8 @@ from manager.kube.interfaces import Cluster
 from manager.permits.controller.runners import FIELD, Runners, WatchAccounts
 from manager.permits.controller.template_checks import TemplateChecks
 from manager.permits.validation.template import EVERYWHERE, GLOBAL, KINDS, Check, judge, selects, warnings
-from policy.account import Accounts
+from policy.account import Accounts, exposure, named_account
+from policy.accounts_namespace import taken_refusal
 from policy.kube.conditions import condition
 from policy.kube.timestamps import format_time
 
@@ -64,9 +66,9 @@ class PermitTemplateLoop(StatusLoop[str]):
             await super().run()
 
     def moved(self) -> None:
-        """Queue the templates that select namespaces, because namespaces or their labels have changed."""
+        """Queue the global templates, because namespaces, their labels or their Tenants have changed."""
         for uid, template in self._cache.templates.items():
-            if template["kind"] == GLOBAL and (template.get("spec") or {}).get("namespaceSelectors") is not None:
+            if template["kind"] == GLOBAL:
                 self.changed(uid)
 
     def _get(self, key: str) -> Manifest | None:
@@ -81,7 +83,9 @@ class PermitTemplateLoop(StatusLoop[str]):
         problem = await self._validate(key, manifest) or await self._runner_problem(manifest)
         self._reported[key] = manifest
         self._ready(manifest, problem is None)
-        found = self._checks.track(manifest) if self._checks and problem is None else {}
+        found = dict(self._checks.track(manifest) if self._checks and problem is None else {})
+        if exposed := exposure(Parent(KINDS[manifest["kind"]], manifest), self._cache.tenancy.owner):
+            found[Reason.ACCOUNT_EXPOSED] = exposed
         status = template_status(manifest, problem, self._cache.namespaces, format_time(self._now()), found)
         await self._write_status(KINDS[manifest["kind"]], manifest, status)
 
@@ -99,8 +103,10 @@ class PermitTemplateLoop(StatusLoop[str]):
         return None
 
     async def _runner_problem(self, template: Manifest) -> Blocked | None:
+        subject = Parent(KINDS[template["kind"]], template)
         problem = await self._runners.problem(template) if self._runners else None
-        return problem and Blocked(problem.reason, f"{KINDS[template['kind']].title(template)}: {FIELD}: {problem}")
+        problem = problem or taken_refusal(named_account(subject), self._cache.namespaces)
+        return problem and Blocked(problem.reason, f"{subject.kind.title(template)}: {FIELD}: {problem}")
 
     def _forget(self, key: str) -> None:
         if self._runners:

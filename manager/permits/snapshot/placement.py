@@ -18,6 +18,7 @@ from manager.permits.snapshot.sources import GroupContext
 from manager.reconcile.planning.plan_context import PlanContext
 from manager.render.documents import LAST_APPLIED, Document, Path
 from policy.account import Accounts
+from policy.accounts_namespace import check_outside
 from policy.plan.order import distinct
 from policy.plan.placement import KindInfo, Place, check_document, place
 from policy.ssa.masking import is_secret
@@ -38,7 +39,7 @@ async def place_targets(
     documents = [(reading, document) for reading, several in rendered for document in several]
     refs = [check_document(document.manifest, _source(reading, document)) for reading, document in documents]
     known = await kinds_of(plan_ctx.reader, [document.manifest for _, document in documents])
-    placing = _Placer(case, plan_ctx.accounts, identity)
+    placing = _Placer(case, plan_ctx.accounts, identity, plan_ctx.reserved)
     targets = []
     for ref, (reading, document) in zip(refs, documents, strict=True):
         manifest, nullable = document.manifest, []
@@ -70,6 +71,7 @@ class _Placer:
     case: PermitRequest
     accounts: Accounts
     identity: Identity
+    reserved: frozenset[str]
 
     def place(
         self, ref: Ref, manifest: Manifest, resource: Resource, group: Group, source: str, nullable: Sequence[Path]
@@ -79,6 +81,7 @@ class _Placer:
             check_local(ref, self.case.namespace, namespaced=resource.namespaced, what=what)
         namespace = (ref.namespace or self.case.namespace) if resource.namespaced else ""
         check_allowed(replace(ref, namespace=namespace), self.accounts, self.identity, what)
+        check_outside(replace(ref, namespace=namespace), self.reserved, source)
         unit = Unit(self.case.namespace, namespace=self.case.namespace)
         account = f"{self.identity.namespace}/{self.identity.name}"
         where = Place(unit, ScopeKind.NONE, False, account, group.policy, source)

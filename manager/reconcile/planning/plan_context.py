@@ -8,7 +8,7 @@ from typing import Protocol
 from apis import parts
 from apis.intent import NO_GROUP, Group, GroupRef, Intent
 from apis.kind import Parent
-from apis.meta import Key, Manifest, Ref
+from apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref
 from apis.problems import Problem
 from apis.record import Record
 from apis.values import value_class
@@ -22,6 +22,7 @@ from manager.reconcile.rendering.sources import Inputs
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from policy.account import Accounts
+from policy.accounts_namespace import is_taken
 from policy.plan.order import Plan
 from policy.removal.budget import Pruned
 from policy.tenancy import Tenancy, Unit
@@ -85,12 +86,14 @@ class PlanContext:
     confirms_data: bool = False  # the flag --confirm-data-deletion
     budget: SourceBudget = field(default_factory=SourceBudget)
     keeps_roles: Callable[[Parent], bool] = lambda _parent: False  # its generated roles are deleted, and wait for it
+    deleted_roles: Callable[[Parent], Sequence[Key]] = lambda _parent: ()  # the prune roles that stay for its targets
     memory: PlanMemory | None = None  # for the parents that tenants write
 
     @property
     def reserved(self) -> frozenset[str]:
         """The namespaces that no scope selects."""
-        return frozenset({self.accounts.manager_namespace})
+        own = frozenset({self.accounts.manager_namespace})
+        return own if is_taken(self.tenancy.namespaces) else own | {ACCOUNTS_NAMESPACE}
 
 
 @value_class

@@ -24,7 +24,8 @@ from manager.reconcile.planning.withheld import withheld_bindings
 from manager.reconcile.rendering.desired import Rendering, render
 from manager.reconcile.rendering.rendered import RenderedInstance
 from manager.reconcile.rendering.sources import Inputs, Reads, Source, SourceReader
-from policy.account import Accounts, account
+from policy.account import Accounts, account, named_account
+from policy.accounts_namespace import taken_refusal
 from policy.agenda.batching import concerns_others
 from policy.kube.contents import has_data
 from policy.plan.changes import numbered
@@ -257,6 +258,8 @@ def owner_of(parent: Parent, identity: Identity | None, accounts: Accounts | Non
 def check_parent(plan_ctx: PlanContext, parent: Parent, intent: Intent, dependencies: Callable[[Parent], Dependencies]) -> None:
     """Raise the first problem of the parent's ServiceAccount or dependencies. It blocks the whole parent."""
     account(intent, parent.namespace, plan_ctx.accounts)
+    if problem := taken_refusal(named_account(parent), plan_ctx.tenancy.namespaces):
+        raise problem
     if intent.depends_on:
         check_dependencies(parent.name, intent.depends_on, *dependencies(parent))
 

@@ -22,6 +22,7 @@ from manager.reconcile.rendering.rendered import RenderedInstance
 from manager.reconcile.rendering.sources import Inputs
 from manager.reconcile.rendering.subject import Subject
 from manager.render.documents import Document, Documents, Job
+from policy.accounts_namespace import check_outside
 from policy.agenda.batching import lists_own_namespace, units_per_step
 from policy.plan.decide import Owner
 from policy.plan.for_each.items import check_namespace, data_left_behind
@@ -296,6 +297,7 @@ async def _to_targets(
     groups: Mapping[str, Group],
 ) -> list[Desired]:
     served = await _look_up_kinds(plan_ctx.reader, documents)
+    reserved = plan_ctx.reserved
     targets: list[Desired] = []
     async for document, where in paced(documents):
         ref = None
@@ -309,9 +311,10 @@ async def _to_targets(
             if document.scalars:
                 manifest = await plan_ctx.schemas.coerce(ref, manifest, document.scalars, where.source)
             target = place(ref, manifest, found, where, await plan_ctx.schemas.nullable(ref, manifest))
+            check_outside(target.ref, reserved, where.source)
             if where.item:
                 group = groups[where.group.path]
-                check_namespace(target, group, unit, plan_ctx.tenancy, plan_ctx.reserved, confined=where.namespaced_parent)
+                check_namespace(target, group, unit, plan_ctx.tenancy, reserved, confined=where.namespaced_parent)
             targets.append(target)
         except Problem as problem:
             if where.item:

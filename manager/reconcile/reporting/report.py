@@ -12,11 +12,13 @@ from manager.reconcile.hooks import Hooks
 from manager.reconcile.reporting.status import StatusInput, is_waiting, listing
 from manager.reconcile.rollouts.waves import progress_of
 from manager.reconcile.state import ParentState
+from policy.account import exposure
 from policy.kube.timestamps import format_time
 from policy.plan.messages.denials import see_rbac
 from policy.plan.messages.failures import some
 from policy.plan.messages.hints import health_hints, source_hints
 from policy.plan.upgrade import closed_namespaces, stays_closed
+from policy.rbac.prune_roles import describe_wait
 from policy.removal.access import describe_revocations
 
 
@@ -80,6 +82,11 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
         if stays_closed(state.parent) and (closed := closed_namespaces(state.parent.intent(), state.records.units)):
             message = f"as in release 0.1.0, nothing is applied to {', '.join(sorted(closed))}: the next edit of spec applies it"
             found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless you add these names to namespaceNames.exclude"))
+    plan_ctx = ctx.scheduler.plan_context(state.parent)
+    if exposed := exposure(state.parent, plan_ctx.tenancy.owner):
+        found.append((Reason.ACCOUNT_EXPOSED, exposed))
+    if roles := plan_ctx.deleted_roles(state.parent):
+        found.append((Reason.ROLE_DELETION_PENDING, describe_wait(roles)))
     sources = ctx.scheduler.unwatched_sources(state.last_plan.sources)
     if unwatched := [*ctx.scheduler.unwatched(state), *([f"the sources {some(sources)}"] if sources else [])]:
         message = (

@@ -19,7 +19,7 @@ class SourceObjects:
         """Read and watch an object. A change triggers a reconcile of `unit`, or of all units if it is "". Raises Problem."""
         title = f"{kind} {namespace}/{name}"
         if namespace in self.reserved:
-            message = f"{title} is in the controller's namespace, which Templates cannot read: move it to another namespace"
+            message = f"{title} is in a namespace of the controller, which Templates cannot read: move it to another namespace"
             raise Blocked(Reason.REFUSED, message)
         try:
             resource = await self.inputs.reader.resource("v1", kind)

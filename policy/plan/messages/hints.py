@@ -6,7 +6,7 @@ from itertools import chain
 from typing import NamedTuple
 
 from apis.intent import Family, Group, Intent, Query, ScopeKind
-from apis.meta import TENANT_LABEL, Manifest, Ref
+from apis.meta import ACCOUNTS_NAMESPACE, TENANT_LABEL, Manifest, Ref
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.values import value_class
@@ -187,7 +187,9 @@ class _Scope:
                 f"left out {_format_names(system)}: to serve a namespace that {which}, "
                 f"list its exact name in namespaceNames.include{others}"
             )
-        if own := [name for name in left if name in self._reserved]:
+        if ACCOUNTS_NAMESPACE in self._reserved.intersection(left):
+            yield f"left out {ACCOUNTS_NAMESPACE}: it is reserved for the platform's ServiceAccounts"
+        if own := [name for name in left if name in self._reserved - {ACCOUNTS_NAMESPACE}]:
             how = "use another parent with scope None and metadata.namespace"
             yield f"left out {_format_names(own)}, the controller's namespace: to write there, {how}"
 

@@ -79,7 +79,7 @@ CASES: dict[str, tuple[Manifest, set[str], str]] = {
     "copy by selector": (
         {"namespacedItems": [SECRET | {"namespace": "platform"}], "namespaceNames": {"include": ["a"]}},
         {f"a secrets[] {WRITE}", "platform secrets[] list"},
-        "the Role in namespace a exists only as long as its namespace",
+        "namespace a is not found",
     ),
     "context in each namespace": (
         {"targets": [MAP], "context": {"resources": [SECRET | {"index": "s", "name": "{{ tenant.metadata.name }}"}]}},
@@ -91,7 +91,11 @@ CASES: dict[str, tuple[Manifest, set[str], str]] = {
         {f"all configmaps[a] {WRITE}"},
         "",
     ),
-    "a named namespace": ({"targets": [MAP], "namespaceNames": {"include": ["a"]}}, {f"all configmaps[a] {WRITE}"}, ""),
+    "a named namespace": (
+        {"targets": [MAP], "namespaceNames": {"include": ["a"]}},
+        {f"a configmaps[a] {WRITE}"},
+        "after it is created, or use a ServiceAccount in copyhold-accounts",
+    ),
     "a custom kind with items": (
         {"targets": [ref("example.com/v1", "AllowList", "a") | {"items": ["x"]}]},
         {f"all allowlists[a] {WRITE}", "watch allowlists[] get,list,watch"},
@@ -195,12 +199,35 @@ def test_template_that_does_not_render_causes_no_internal_error(pieces: list[str
         needs(Outline(groups), dict.fromkeys(written_kinds(groups), ResourceName("roles", namespaced=True)))
 
 
-def test_a_namespace_that_the_parent_creates_gets_no_role() -> None:
-    """kubectl could not apply a Role to a namespace that does not exist yet."""
-    targets = [ref("v1", "Namespace", "new"), ref("v1", "ConfigMap", "a", "new"), ref("v1", "ConfigMap", "b", "old")]
-    found = printed_rbac("--scope=namespace", given=[gtr({"targets": targets}, scope="None")])
-    assert found.grants == {f"all namespaces[new] {WRITE}", f"all configmaps[a] {WRITE}", f"old configmaps[b] {WRITE}"}
-    assert "it creates namespace new" in found.warnings
+@pytest.mark.parametrize(
+    ("account", "scope", "place"),
+    [
+        ({"name": "runner"}, "auto", "all"),
+        ({"name": "runner"}, "namespace", "new"),
+        (ACCOUNT, "auto", "new"),
+        (ACCOUNT, "cluster", "all"),
+    ],
+)
+def test_only_an_account_that_no_team_can_use_gets_more_than_the_parent_names(account: Manifest, scope: str, place: str) -> None:
+    targets = [ref("v1", "Namespace", "new"), ref("v1", "ConfigMap", "a", "new")]
+    found = printed_rbac(f"--scope={scope}", given=[gtr({"targets": targets}, scope="None", serviceAccount=account)])
+    assert found.grants == {f"all namespaces[new] {WRITE}", f"{place} configmaps[a] {WRITE}"}
+    assert ("namespace new is not found" in found.warnings) == (place == "new")
+    assert {each["kind"] for each in found.objects if Ref.of(each).namespace == "new"} <= {"RoleBinding"}
+    assert Ref.of(found.objects[-1]).namespace == account.get("namespace", "copyhold-accounts")
+
+
+def test_a_cluster_role_never_gets_other_rules() -> None:
+    """A namespace admin can bind a role whose permissions they have, and would get all later ones."""
+    rules = {}
+    for targets in ([MAP], [MAP, binding("ClusterRole", "cluster-admin"), ref("a.io/v1", "A", "a")], [ref("a.io/v1", "B", "a")]):
+        for each in printed_rbac(given=[gtr({"targets": targets})]).objects:
+            assert rules.setdefault(Ref.of(each).key, each.get("rules")) == each.get("rules")
+
+
+def test_argo_cd_prunes_the_whole_output_with_the_parents() -> None:
+    found = printed_rbac(given=[gtr({"targets": [MAP]}), tr({"targets": [MAP]})]).objects
+    assert {each["metadata"]["annotations"]["argocd.argoproj.io/sync-options"] for each in found} == {"PruneLast=true"}
 
 
 def test_a_tenant_gets_nothing_outside_its_namespaces_and_cannot_escalate() -> None:
@@ -258,15 +285,16 @@ def test_parents_share_only_the_service_account() -> None:
     assert printed_rbac(given=[one, *first]).objects == first
     assert printed_rbac(given=[one, ref("v1", "ServiceAccount", "runner", "platform")]).objects == first[:-1]
     found = printed_rbac(given=[gtr({"targets": [MAP]}, serviceAccount=None)])
-    assert [each["kind"] for each in found.objects] == ["ClusterRole", "ClusterRoleBinding"] * 2
+    assert [each["kind"] for each in found.objects] == ["ClusterRole", "ClusterRoleBinding"] * 3
     assert "the default ServiceAccount copyhold-system/distributor" in found.warnings
 
 
 def test_a_role_of_an_earlier_output_that_is_obsolete_is_reported() -> None:
     """An apply does not delete the obsolete role."""
-    earlier = printed_rbac("--scope=namespace", given=[gtr({"targets": [MAP], "namespaceNames": {"include": ["b"]}})]).objects
-    found = printed_rbac("--scope=namespace", given=[gtr({"targets": [MAP], "namespaceNames": {"include": ["a"]}}), *earlier])
-    assert "`kubectl delete rolebinding copyhold:globaltenantresource:app -n b`" in found.warnings
+    earlier = printed_rbac(given=[tr({"targets": [MAP]})]).objects[1]
+    earlier["metadata"]["namespace"] = "b"
+    found = printed_rbac(given=[tr({"targets": [MAP]}), earlier])
+    assert "`kubectl delete rolebinding copyhold:tenantresource:shop:app -n b`" in found.warnings
 
 
 PERMIT = ref(VERSION, "ResourcePermit", "p", "a") | {"spec": {"template": {"kind": "ResourcePermitTemplate", "name": "t"}}}

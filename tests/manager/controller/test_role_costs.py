@@ -70,4 +70,4 @@ async def test_the_roles_of_a_parent_share_one_read_of_its_inventory(failure):
 
 def test_the_lists_of_a_forged_rule_are_not_multiplied():
     rule = dict.fromkeys(("apiGroups", "resources", "resourceNames"), FORGED) | {"verbs": ["patch"]}
-    assert len(patch_permissions({"rules": [rule]})) == len(FORGED)
+    assert len(patch_permissions({"rules": [rule]}, "")) == len(FORGED)

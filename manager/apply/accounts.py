@@ -1,0 +1,103 @@
+"""Keeps the ServiceAccounts of cluster-scoped parents in namespaces that no team can use."""
+
+from collections.abc import Sequence
+
+from apis.copyhold import globalresourcepermittemplate, globaltenantresource
+from apis.kind import Parent
+from apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, Manifest
+from apis.problems import Blocked, Forbidden
+from apis.reasons import Reason
+from manager.apply.session import Session
+from manager.apply.writes import Write
+from manager.dryrun.user_reads import Unreadable
+from manager.inspect.gathering import gather
+from manager.inspect.planner import Planner
+from manager.kube.permissions import review_status
+from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
+from policy.account import account_field, named_account
+from policy.accounts_namespace import namespace_manifest, refusal
+
+_WRITES_PARENTS = [
+    {"verb": "patch", "group": GROUP, "resource": kind.plural}
+    for kind in (globaltenantresource.KIND, globalresourcepermittemplate.KIND)
+]
+
+
+async def check_new_accounts(session: Session, planner: Planner, parents: Sequence[Parent]) -> None:
+    """Raise Blocked if a cluster-scoped parent would get a new ServiceAccount in a Tenant's namespace."""
+    new = {}
+    for parent in parents:
+        account = named_account(parent)
+        if account is not None and account.namespace != ACCOUNTS_NAMESPACE:
+            live = await session.read(parent)
+            if live is None or named_account(live) != account:
+                new[account] = parent
+    if not new:
+        return
+    # The plan names the omissions.
+    world = (await gather(planner.reader, planner.tenants, lambda _omission: None, planner.platform)).tenancy
+    for account, parent in new.items():
+        if world.unknown or account.namespace in world.owner:
+            whose = "may belong to a Tenant" if world.unknown else f"belongs to Tenant {world.owner[account.namespace]}"
+            fault = f"namespace {account.namespace} {whose}, whose users could use ServiceAccount {account.name}"
+            remedy = f"omit that namespace, which puts the ServiceAccount into {ACCOUNTS_NAMESPACE}, or add --force"
+            raise Blocked(Reason.ACCOUNT_REFUSED, f"{parent}: spec.{account_field(parent)}: {fault}: {remedy}")
+
+
+async def namespace_writes(planner: Planner, accounts: Sequence[Write]) -> list[Write]:
+    """The creation of the platform's namespace, if it is missing and one of these new ServiceAccounts needs it."""
+    is_needed = any(write.key.namespace == ACCOUNTS_NAMESPACE for write in accounts)
+    if is_needed and await planner.reader.get(NAMESPACES, "", ACCOUNTS_NAMESPACE, metadata=True) is None:
+        return [Write(NAMESPACES, namespace_manifest(), None)]
+    return []
+
+
+async def check_users(session: Session, names: Sequence[str]) -> list[str]:
+    """Raise Blocked if a RoleBinding lets a team use these ServiceAccounts of the platform's namespace. Returns warnings.
+
+    A team that has created the namespace before Copyhold guarded its name could also set its label.
+    """
+    if not names:
+        return []
+    try:
+        for binding in (await session.planner.reader.list(RBAC_RESOURCES["RoleBinding"], ACCOUNTS_NAMESPACE)).items:
+            for subject in binding.get("subjects") or ():
+                if await _is_team(session, subject, names):
+                    user = f"{subject['kind']} {subject['name']}"
+                    cause = f"RoleBinding {binding['metadata']['name']} lets {user} use them, who may not write parents"
+                    raise refusal(cause, "delete that binding, or add --force")
+    except (Forbidden, Unreadable):
+        lack = "you may not list its RoleBindings, or create SubjectAccessReviews"
+        return [f"the command has not checked who can use the ServiceAccounts in {ACCOUNTS_NAMESPACE}, because {lack}"]
+    return []
+
+
+async def _is_team(session: Session, subject: Manifest, names: Sequence[str]) -> bool:
+    if subject["kind"] == "Group":
+        identity: Manifest = {"groups": [subject["name"]]}
+    elif subject["kind"] == "User":
+        identity = {"user": subject["name"]}
+    elif subject.get("namespace", ACCOUNTS_NAMESPACE) != ACCOUNTS_NAMESPACE:
+        identity = {"user": f"system:serviceaccount:{subject['namespace']}:{subject['name']}"}
+    else:
+        return False
+
+    async def has_any(permissions: Sequence[Manifest]) -> bool:
+        for attributes in permissions:
+            if (await review_status(session.cluster, identity | {"resourceAttributes": attributes})).get("allowed"):
+                return True
+        return False
+
+    return not await has_any(_WRITES_PARENTS) and await has_any(_ways_to_use(names))
+
+
+def _ways_to_use(names: Sequence[str]) -> list[Manifest]:
+    """The permissions with which a user can act as one of these ServiceAccounts."""
+    ways: list[Manifest] = [
+        {"verb": "create", "resource": "pods"},
+        {"verb": "create", "resource": "secrets"},
+        {"verb": "create", "group": RBAC, "resource": "rolebindings"},
+        *({"verb": "impersonate", "resource": "serviceaccounts", "name": name} for name in names),
+        *({"verb": "create", "resource": "serviceaccounts", "subresource": "token", "name": name} for name in names),
+    ]
+    return [way | {"namespace": ACCOUNTS_NAMESPACE} for way in ways]
