@@ -1,4 +1,4 @@
-# The Copyhold controller in a container. `make image` builds it as copyhold:0.5.0.
+# The Copyhold controller in a container. `make image` builds it as copyhold:0.6.0.
 
 # helm renders the charts of Templates. go.mod pins its version, and go.sum the checksums of its sources.
 FROM --platform=$BUILDPLATFORM golang:1.26 AS helm

@@ -8,7 +8,7 @@ labels:
     app.kubernetes.io/part-of: copyhold
 images:
 - name: copyhold
-  newTag: 0.5.0
+  newTag: 0.6.0
 resources:
 - namespace.yaml
 - serviceaccount.yaml

@@ -18,6 +18,7 @@ from tests.compatibility.generated.record import record_generated
 from tests.compatibility.outputs.commands import json_keys
 from tests.compatibility.record_data import record_data
 from tests.compatibility.recordings import HERE, ROOT, numbers
+from tests.compatibility.roles.record import record_roles
 from tests.compatibility.vocabulary import vocabulary
 
 PRODUCT = ("apis", "policy", "manager", "copyhold", "deploy")
@@ -50,6 +51,7 @@ def main(version: str) -> None:
         record_features(folder / "features.tar.xz")
         record_changes(folder / "changes.tar.xz")
         record_access(folder / "access.tar.xz")
+        record_roles(folder / "roles.tar.xz")
         record_generated(folder / "generated.tar.xz")
         shutil.copytree(folder, target)
 

@@ -21,6 +21,14 @@ def defaults(node: Any, path: tuple[str | int, ...] = ()) -> Iterator[tuple[tupl
             yield from defaults(value, (*path, key))
 
 
+def is_required(crds: Any, path: tuple[str | int, ...]) -> bool:
+    """Whether these CRDs require the field at a path. Each stored object then has it, and gets no default."""
+    schema = crds
+    for key in path[:-2]:
+        schema = schema.get(key, {}) if isinstance(schema, dict) else schema[key]
+    return path[-1] in schema.get("required", ())
+
+
 @pytest.mark.e2e
 @each_release("deploy.tar.xz")
 def test_the_crds_have_the_defaults_of_the_release(recording: Path) -> None:
@@ -30,8 +38,10 @@ def test_the_crds_have_the_defaults_of_the_release(recording: Path) -> None:
     The releases accept the default of `status`, which `test_released_code.py` checks.
     """
     loaded = [yaml.load(text, yaml.CSafeLoader) for name, text in files_in(recording).items() if "files/crds/" in name]
-    released = dict(defaults({each["metadata"]["name"]: each for each in loaded}))
+    crds = {each["metadata"]["name"]: each for each in loaded}
+    released = dict(defaults(crds))
     today = dict(defaults({kind.crd_name: crd(kind) for kind in kinds(EVERY)}))
+    today = {path: value for path, value in today.items() if path in released or not is_required(crds, path)}
     if recording.parent.name == "0.1.0":
         today = {path: value for path, value in today.items() if "rollout" not in path[:-1]}
     assert {path: value for path, value in today.items() if path in released or value != {"observedGeneration": -1}} == released

@@ -31,7 +31,7 @@ from tests.support.velero import restore
 pytestmark = pytest.mark.soak
 
 FIRST, SECOND = "9dc2ae4", "7e1067e"
-THIRD, FOURTH = "8806eb9", "5d52c2d6"
+THIRD, FOURTH, FIFTH = "8806eb9", "5d52c2d6", "e447070a"
 VIEWER = ref(VERSION, "ResourcePermitTemplate", "viewer", NAMESPACE)
 OBJECTS = {each["metadata"]["name"]: each for each in yaml.safe_load_all((HERE / "upgrade.yaml").read_text())}
 
@@ -75,7 +75,7 @@ class Site:
         self.stage.api.merge_patch(ref("v1", "Namespace", namespace), {"metadata": {"labels": None}}).expect(200)
 
 
-@pytest.fixture(params=[FIRST, SECOND, THIRD, FOURTH])
+@pytest.fixture(params=[FIRST, SECOND, THIRD, FOURTH, FIFTH])
 def site(request: pytest.FixtureRequest, server: Access, tmp_path: Path) -> Iterator[Site]:
     """A site for each release."""
     words = ["git", "archive", f"--prefix={request.param}/", request.param, "apis", "policy", "manager", "deploy"]

@@ -44,8 +44,11 @@ def reconcile(kubeconfig: Path, manifest: Manifest) -> copyhold.Result:
 
 
 def change(api: Api, parent: Manifest, version: str, *others: Manifest, **rollout: object) -> None:
-    """Roll out a version of the ConfigMap that has the parent's name. It is unhealthy while it has the key `broken`."""
-    policy = {"readyExpr": "!has(object.data.broken)", "protect": False}
+    """Roll out a version of the ConfigMap that has the parent's name. It is unhealthy while it has the key `broken`.
+
+    Version 1 is always healthy, because a target that was unhealthy before a rollout does not halt it.
+    """
+    policy = {"readyExpr": "!has(object.data.broken) || object.data.v == '1'", "protect": False}
     resources = [group(config_map(parent["metadata"]["name"], {"v": version}), *others, policy=policy)]
     api.merge_patch(parent, {"spec": {"resources": resources, "rollout": rollout}}).expect(200)
 

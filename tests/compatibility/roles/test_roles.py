@@ -1,0 +1,159 @@
+"""The generated roles and the exception of a release keep working. `record.py` in this folder writes `roles.tar.xz`."""
+
+import pytest
+
+from apis.meta import ACCOUNTS_NAMESPACE
+from manager.app.inprocess import rest
+from tests.compatibility.features.test_features import upgrade
+from tests.compatibility.folder import name, unpack
+from tests.compatibility.record_data import is_ready, permit, reaches
+from tests.compatibility.recordings import each_release
+from tests.compatibility.roles.record import COMMANDS, EXCEPTION, QUOTA, run
+from tests.support.api import eventually, ref
+from tests.support.ownership import holders, manager_of
+from tests.support.stage import RBAC
+
+pytestmark = each_release("roles.tar.xz", since="0.5.0", slow=True)
+
+PARENTS = ("baseline", "settings", "copy-db")
+ROLE_KINDS = ("Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding")
+GENERATED = ("app.kubernetes.io/managed-by", "copyhold-rbac")
+
+
+@pytest.fixture
+def upgraded(recording, tmp_path):
+    """A cluster for one test, because each test moves the clock or changes the roles."""
+    with upgrade(recording, tmp_path) as cluster:
+        yield cluster
+
+
+def parent_in(objects, start):
+    """The parent or template whose name begins with this text."""
+    ours = (each for each in objects if each["apiVersion"].startswith("copyhold.dev/"))
+    (found,) = (each for each in ours if each["metadata"]["name"].startswith(start))
+    return found
+
+
+def roles_in(objects, start=""):
+    """The generated roles and bindings among these objects, of one parent or of all."""
+    roles = (each for each in objects if each["kind"] in ROLE_KINDS and GENERATED in each["metadata"].get("labels", {}).items())
+    return [each for each in roles if f":{start}" in each["metadata"]["name"]]
+
+
+def live_roles(api, start=""):
+    """The generated roles and bindings in the cluster, of one parent or of all."""
+    listed = ((kind, each) for kind in ROLE_KINDS for each in api.list(f"{RBAC}/v1", kind).expect(200).body["items"])
+    return roles_in((each | {"kind": kind} for kind, each in listed), start)
+
+
+def targets_of(upgraded, parent):
+    """The stored targets of a parent."""
+    return [each for each in upgraded.opened.targets() if manager_of(parent) in holders(each)]
+
+
+def content(manifest):
+    """The UID, and all fields outside the metadata."""
+    return manifest | {"metadata": manifest["metadata"]["uid"]}
+
+
+def accounts(roles):
+    """The ServiceAccounts that these bindings name, as namespace and name."""
+    return {(subject["namespace"], subject["name"]) for each in roles for subject in each.get("subjects") or ()}
+
+
+def end_exception(upgraded):
+    upgraded.opened.permit("expire", EXCEPTION)
+    reaches(upgraded.api, permit(EXCEPTION), "Expired")
+    eventually(lambda: upgraded.api.get(QUOTA).expect(200).body["spec"]["hard"] == {"pods": "10"})
+
+
+def test_the_folder_has_each_form_of_role_and_an_active_exception(recording, tmp_path):
+    """A recording that lacks one of them would pass the other tests and prove less."""
+    stored, _ = unpack(recording, tmp_path)
+    by_name = {name(each): each for each in stored}
+    for start in ("baseline", "settings"):
+        roles = roles_in(stored, start)
+        bindings = [each["metadata"] for each in roles if each["kind"] == "RoleBinding"]
+        assert {each["namespace"] for each in bindings if ":prune-" in each["name"]} == {"solar-dev", "solar-prod"}
+        assert sum("copyhold.dev/role-namespaces" in each["metadata"].get("annotations", {}) for each in roles) == 1
+    assert "bind" in {verb for each in roles_in(stored, "baseline") for rule in each.get("rules") or () for verb in rule["verbs"]}
+    assert all(roles_in(stored, start) for start in COMMANDS)
+    assert by_name[name(permit(EXCEPTION))]["status"]["phase"] == "Active"
+    assert by_name[name(QUOTA)]["spec"]["hard"] == {"pods": "50"}
+
+
+def test_an_upgrade_rewrites_no_role_or_target_and_the_exception_ends_on_time(upgraded):
+    """The exception lasts four hours."""
+    api, stored = upgraded.api, upgraded.opened.stored
+    recorded = [*roles_in(stored), *upgraded.opened.targets()]
+    assert upgraded.changed == []
+    for hours, minutes in ((0, 0), (0, 15), (1, 0), (3, 50)):
+        upgraded.at(hours, minutes)
+        assert not upgraded.written(recorded)
+    reaches(api, permit(EXCEPTION), "Active")
+
+    upgraded.at(4)
+    reaches(api, permit(EXCEPTION), "Expired")
+    quota = eventually(lambda: (live := api.get(QUOTA).expect(200).body)["spec"]["hard"] == {"pods": "10"} and live)
+    assert holders(quota) == {manager_of(parent_in(stored, "baseline"))}
+    assert "proved:" in upgraded.opened.permit("verify", EXCEPTION)
+
+    upgraded.at(12)
+    assert upgraded.written(recorded) == {name(QUOTA)}
+    assert api.get(QUOTA).expect(200).body["metadata"]["uid"] in {each["metadata"]["uid"] for each in recorded}
+    assert set(map(name, live_roles(api))) == set(map(name, roles_in(stored)))
+    assert all(is_ready(api, parent_in(stored, start)) for start in COMMANDS)
+
+
+@pytest.mark.parametrize("first", ["parent", pytest.param("roles", marks=pytest.mark.e2e)])
+def test_deleting_a_parent_and_its_recorded_roles_leaves_nothing(upgraded, first):
+    api, stored = upgraded.api, upgraded.opened.stored
+    end_exception(upgraded)
+    for start in PARENTS:
+        parent, roles = parent_in(stored, start), roles_in(stored, start)
+        targets = targets_of(upgraded, parent)
+        assert targets
+        for each in (parent, *roles) if first == "parent" else (*roles, parent):
+            api.delete(each).expect(200, 202, 404)
+        for each in (parent, *targets):
+            eventually(lambda each=each: api.get(each).expect(404))
+    upgraded.at(0, 5)
+    eventually(lambda: list(map(name, live_roles(api))) == list(map(name, live_roles(api, "more-pods"))))
+
+
+@pytest.mark.e2e
+def test_copyhold_delete_leaves_no_recorded_role_or_target(upgraded):
+    api, stored = upgraded.api, upgraded.opened.stored
+    end_exception(upgraded)
+    for start in PARENTS:
+        parent = parent_in(stored, start)
+        metadata = parent["metadata"]
+        run(upgraded.opened.kubeconfig, "delete", f"{parent['kind']}/{metadata['name']}", "-n", metadata.get("namespace", "shop"))
+        assert [name(each) for each in (parent, *targets_of(upgraded, parent)) if api.get(each).status != 404] == []
+        eventually(lambda start=start: not live_roles(api, start))
+
+
+@pytest.mark.e2e
+def test_the_next_apply_replaces_the_roles_and_the_next_copy_moves_the_account_and_no_target_changes(upgraded):
+    api, stored = upgraded.api, upgraded.opened.stored
+    for words in COMMANDS.values():
+        run(upgraded.opened.kubeconfig, *words)
+    upgraded.call(rest, upgraded.controller)
+
+    copy = api.get(parent_in(stored, "copy-db")).expect(200).body
+    account = copy["spec"]["serviceAccount"]
+    assert account["namespace"] == ACCOUNTS_NAMESPACE
+    api.get(ref("v1", "ServiceAccount", account["name"], ACCOUNTS_NAMESPACE)).expect(200)
+
+    upgraded.at(0, 15)  # the controller deletes the former prune roles
+    for start in ("baseline", "copy-db", "more-pods"):
+        eventually(lambda start=start: "Role" not in {each["kind"] for each in live_roles(api, start)})
+        assert {each["roleRef"]["kind"] for each in live_roles(api, start) if "roleRef" in each} == {"ClusterRole"}
+    eventually(lambda: accounts(live_roles(api, "copy-db")) == {(ACCOUNTS_NAMESPACE, account["name"])})
+    assert accounts(live_roles(api, "baseline")) == {("platform", "baseline")}
+
+    for target in upgraded.opened.targets():
+        assert content(api.get(target).expect(200).body) == content(target)
+    assert upgraded.written(upgraded.opened.targets()) <= {"Secret blog/db"}  # an annotation of the copy names the ServiceAccount
+    assert all(is_ready(api, parent_in(stored, start)) for start in COMMANDS)
+    end_exception(upgraded)
