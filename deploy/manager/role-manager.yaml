@@ -75,6 +75,7 @@ rules:
   resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
   resourceNames:
   - copyhold-accounts
+  - copyhold-accounts-namespace
   - copyhold-origin
   - copyhold-orphaning
   - copyhold-permit-accounts

@@ -76,7 +76,9 @@ class Reviewer:
     async def _denial(self, request: AdmissionRequest) -> Denial | None:
         """Return the policy's first denial of the request, if any."""
         namespace = await self._cluster.get(NAMESPACES, "", request.home, metadata=True) if request.home else None
-        matched = self._policy.constraints.match(request, lambda _name: labels(namespace or {}))
+        # For the subresource of a Namespace, a namespace selector applies to the stored Namespace itself.
+        selected = request.old if request.of_namespaces else namespace
+        matched = self._policy.constraints.match(request, lambda _name: labels(selected or {}))
         if matched is None:
             return None
         rights = KnownPermissions(self._cluster)

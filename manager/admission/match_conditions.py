@@ -1,11 +1,12 @@
 """Translates a policy into webhook match conditions, so that the API server calls the webhook only if the policy may deny.
 
 A request that the policy allows never reaches the webhook. With `failurePolicy: Fail`, an outage therefore allows nothing extra.
-It denies two more kinds of request, because match conditions can read neither the namespace nor the Tenants:
+It denies three more kinds of request, because match conditions can read neither the namespace nor the Tenants:
 
 - Requests that are allowed only in a terminating namespace. The namespace controller is exempt by name, and finalizers, owner
   references and status are not protected. A namespace deletion therefore waits only if another controller must edit the content
   of a protected object before it removes its finalizer.
+- New Pods in a team's namespace that has the name `copyhold-accounts`.
 - Requests that match the conditions of a policy with parameters, such as a label change that may add a namespace to a Tenant.
 
 Requires match conditions and CEL optional types (Kubernetes 1.29). Source:

@@ -1,6 +1,6 @@
 """Builds the manifests of one ValidatingAdmissionPolicy and its binding."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import field
 
 from apis.meta import GROUP, PARENT_EXTRA, RESTRICTED, Manifest
@@ -11,6 +11,8 @@ POLICY = "ValidatingAdmissionPolicy"
 BINDING = "ValidatingAdmissionPolicyBinding"
 MUTATING = "MutatingWebhookConfiguration"
 VALIDATING = "ValidatingWebhookConfiguration"
+
+NAMESPACE_NAME = "kubernetes.io/metadata.name"
 
 LABELS = {"app.kubernetes.io/managed-by": "copyhold"}
 SELECTOR = ",".join(f"{key}={value}" for key, value in LABELS.items())
@@ -87,6 +89,7 @@ class AdmissionPolicy:
     - `eager` names cheap variables that never fail, in their order. A webhook's match condition computes them once, and inlines
        the others.
     - `label` limits the policy to objects that have that label before or after the request.
+    - `namespace` limits the policy to that Namespace and the objects in it.
     - `params` is an apiVersion and a kind. The policy is evaluated for each object of that kind. For a namespaced kind, these
        are the objects in the request's namespace.
     - `native` means that no webhook replaces the policy on an older server, because an outage would block other users.
@@ -100,6 +103,7 @@ class AdmissionPolicy:
     variables: Mapping[str, str] = field(default_factory=dict)
     eager: tuple[str, ...] = ()
     label: str = ""
+    namespace: str = ""
     params: tuple[str, str] | None = None
     native: bool = False
     crd: str = ""
@@ -113,7 +117,7 @@ class AdmissionPolicy:
             "failurePolicy": "Fail",
             "matchConstraints": {
                 "matchPolicy": "Equivalent",
-                "namespaceSelector": {},
+                "namespaceSelector": namespace_selector([self.namespace] if self.namespace else ()),
                 "objectSelector": {"matchExpressions": [{"key": self.label, "operator": "Exists"}]} if self.label else {},
                 "resourceRules": [rule.manifest() for rule in self.rules],
             },
@@ -133,6 +137,11 @@ class AdmissionPolicy:
         if self.params:
             spec["paramRef"] = {"selector": {}, "parameterNotFoundAction": "Allow"}
         return _object(BINDING, self.name, spec)
+
+
+def namespace_selector(names: Sequence[str]) -> Manifest:
+    """A `namespaceSelector` for these namespaces, or for all if there are no names."""
+    return {"matchExpressions": [{"key": NAMESPACE_NAME, "operator": "In", "values": list(names)}]} if names else {}
 
 
 def _expressions(named: Mapping[str, str]) -> list[Manifest]:

@@ -10,6 +10,7 @@ from apis.kind import NATIVE
 from apis.meta import Manifest
 from apis.problems import Gone, Stale
 from manager.admission import guards, permits
+from manager.admission.accounts_namespace import accounts_namespace
 from manager.admission.fallback import kind_of, supports_policies
 from manager.admission.lifetime import Owners, with_settled_owners
 from manager.admission.origin import origin
@@ -35,6 +36,7 @@ def policies(
         protection(platform.controller_namespaces),
         origin(),
         *([guards.accounts(manager_namespace=manager_namespace, allowed=allowed)] if families >= NATIVE else ()),
+        accounts_namespace(),
         guards.tenants(),
         guards.tenant_label(),
         guards.records(),

@@ -30,14 +30,13 @@ from apis.values import value_class
 from manager.admission.lifetime import Owners
 from manager.admission.match_conditions import conditions
 from manager.admission.permits import is_manager
-from manager.admission.policies import API_VERSION, LABELS, MUTATING, VALIDATING, AdmissionPolicy
+from manager.admission.policies import API_VERSION, LABELS, MUTATING, VALIDATING, AdmissionPolicy, namespace_selector
 from manager.admission.sync import delete, put
 from manager.kube.interfaces import Cluster
 from manager.kube.retries import retry_on
 from manager.transport.proxy import authority
 
 NAME = "copyhold"
-NAMESPACE_NAME = "kubernetes.io/metadata.name"
 PERMITS = "/permits"
 TEMPLATES = "/templates"
 PARENTS = "/parents"
@@ -126,9 +125,7 @@ class WebhookScope:
     @property
     def selector(self) -> Manifest:
         """A `namespaceSelector`."""
-        if not self.namespaces:
-            return {}
-        return {"matchExpressions": [{"key": NAMESPACE_NAME, "operator": "In", "values": list(self.namespaces)}]}
+        return namespace_selector(self.namespaces)
 
     @property
     def scope(self) -> str:
@@ -188,6 +185,7 @@ def _policy_webhook(policy: AdmissionPolicy, place: Place, bundle: str, reach: W
     matched = policy.manifests()[0]["spec"]["matchConstraints"]
     made = webhook(place, bundle, path_of(policy), f"{policy.name}.policies.{GROUP}", seconds=10, failure="Fail") | {
         "rules": matched["resourceRules"],
+        "namespaceSelector": matched["namespaceSelector"],
         "objectSelector": matched["objectSelector"],
         "sideEffects": "None",
         "matchConditions": conditions(policy),
@@ -318,4 +316,6 @@ def configuration(kind: str, name: str, webhooks: Sequence[Manifest], reach: Web
 
 def _scoped(webhook: Manifest, reach: WebhookScope) -> Manifest:
     rules = [rule | {"scope": reach.scope} for rule in webhook["rules"]]
-    return webhook | {"namespaceSelector": reach.selector, "rules": rules}
+    selectors = (webhook.get("namespaceSelector", {}), reach.selector)
+    expressions = [each for selector in selectors for each in selector.get("matchExpressions", ())]
+    return webhook | {"namespaceSelector": {"matchExpressions": expressions} if expressions else {}, "rules": rules}

@@ -10,12 +10,15 @@ import pytest
 from apis.copyhold.tenant import KIND as TENANT
 from apis.meta import (
     ACCOUNT_PREFIX,
+    ACCOUNTS_LABEL,
+    ACCOUNTS_NAMESPACE,
     FINALIZER,
     GROUP,
     MANAGED,
     ORIGIN_PREFIX,
     PARENT_EXTRA,
     PROTECTED,
+    RBAC,
     TARGET_PREFIX,
     TENANT_LABEL,
     Manifest,
@@ -24,7 +27,7 @@ from apis.problems import Unavailable
 from manager.admission import guards, permits, sync
 from manager.admission.evaluate import QUESTIONS, KnownPermissions, NeedsAuthorization
 from manager.admission.match_conditions import NAMESPACE_CONTROLLER, REFUSED, conditions
-from manager.admission.policies import AdmissionPolicy
+from manager.admission.policies import NAMESPACE_NAME, AdmissionPolicy
 from manager.admission.protection import protection
 from manager.apimachinery.meta.attributes import RequestAttributes, User
 from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
@@ -50,17 +53,24 @@ PERMISSIONS = {
     "assign": {"apiGroups": [GROUP], "resources": ["tenants"], "verbs": ["assign"]},
     "assign one": {"apiGroups": [GROUP], "resources": ["tenants"], "verbs": ["assign"], "resourceNames": ["gold"]},
     "impersonate": {"apiGroups": [""], "resources": ["serviceaccounts"], "verbs": ["impersonate"]},
+    "bind": {"apiGroups": [RBAC], "resources": ["clusterrolebindings"], "verbs": ["create"]},
 }
 PEOPLE = {right: User(f"who may {right}") for right in PERMISSIONS}
 
 
+def accounts_namespace(labels: Manifest) -> Manifest:
+    """The namespace `copyhold-accounts` with these labels."""
+    return {"metadata": {"name": ACCOUNTS_NAMESPACE, "labels": {NAMESPACE_NAME: ACCOUNTS_NAMESPACE, **labels}}}
+
+
 @pytest.fixture
 def stored() -> Stored:
-    """An active and a terminating namespace, Tenants with and without a selector, and one user for each permission."""
+    """Three namespaces, Tenants with and without a selector, and one user for each permission."""
     going = {"name": TERMINATING, "deletionTimestamp": "2030-01-01T00:00:00Z"}
     gold = {"metadata": {"name": "gold"}, "spec": {"namespaceSelector": {"matchLabels": {"metal": "gold"}}}}
     tenants = [{"apiVersion": TENANT.api_version, "kind": TENANT.kind, **each} for each in (gold, {"metadata": {"name": "tin"}})]
-    made = Stored({"namespaces": [{"metadata": {"name": SPACE}}, {"metadata": going}], TENANTS.resource: tenants})
+    namespaces = [{"metadata": {"name": SPACE}}, {"metadata": going}, accounts_namespace({ACCOUNTS_LABEL: "true"})]
+    made = Stored({"namespaces": namespaces, TENANTS.resource: tenants})
     for right, rule in PERMISSIONS.items():
         made.grant(PEOPLE[right].name, rule)
     return made
@@ -133,6 +143,19 @@ def of_namespaces(user: User) -> Iterator[AdmissionRequest]:
             if was and becomes:
                 yield request(user, kind, "namespaces", was, becomes, "status")
                 yield request(user, kind, "namespaces", was, becomes, "finalize")
+
+
+def of_accounts_namespace(user: User) -> Iterator[AdmissionRequest]:
+    """Every change of the labels of `copyhold-accounts`, and a new Pod there and elsewhere."""
+    kind = VersionedKind("", "v1", "Namespace")
+    claims, tenants = ({}, {ACCOUNTS_LABEL: "true"}, {ACCOUNTS_LABEL: ""}), ({}, {TENANT_LABEL: "tin"})
+    states = [accounts_namespace(claim | tenant) for claim, tenant in product(claims, tenants)]
+    for new in states:
+        yield request(user, kind, "namespaces", None, new)
+        for old, subresource in product(states, ("", "status", "finalize")):
+            yield request(user, kind, "namespaces", old, new, subresource)
+    for namespace in (ACCOUNTS_NAMESPACE, SPACE):
+        yield request(user, VersionedKind("", "v1", "Pod"), "pods", None, {"metadata": {"name": "p", "namespace": namespace}})
 
 
 def of_instances(user: User) -> Iterator[AdmissionRequest]:
@@ -226,6 +249,7 @@ ROWS = {
     "copyhold-protection": of_protection,
     "copyhold-origin": of_origin,
     "copyhold-accounts": of_accounts,
+    "copyhold-accounts-namespace": of_accounts_namespace,
     "copyhold-accounts-v2": of_instances,
     "copyhold-tenants": of_namespaces,
     "copyhold-tenant-label": of_namespaces,

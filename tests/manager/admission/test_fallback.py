@@ -80,7 +80,9 @@ def test_every_policy_has_a_webhook_that_fails_closed() -> None:
         assert (webhook["failurePolicy"], webhook["sideEffects"]) == ("Fail", "None")
         assert webhook["objectSelector"] == matched["objectSelector"]
         assert webhook["rules"] == [rule | {"scope": "Namespaced"} for rule in matched["resourceRules"]]
-        assert webhook["namespaceSelector"] == WebhookScope("test", ("here",)).selector
+        own = matched["namespaceSelector"].get("matchExpressions", [])
+        here = WebhookScope("test", ("here",)).selector["matchExpressions"]
+        assert webhook["namespaceSelector"] == {"matchExpressions": own + here}
 
 
 # Versions

@@ -28,7 +28,13 @@ from tests.support.stage import RBAC
 CRDS = [ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", kind.crd_name) for kind in kinds()]
 ROLES = [ref(f"{RBAC}/v1", "ClusterRole", "copyhold-manager"), ref(f"{RBAC}/v1", "Role", "copyhold-leases", NAMESPACE)]
 PARTS = {"CRDs": CRDS, "roles": ROLES, "namespace": [ref("v1", "Namespace", NAMESPACE)]}
-OUTWARD = {"copyhold-tenants", "copyhold-tenant-label", "copyhold-permit-accounts", "copyhold-template-accounts"}
+OUTWARD = {
+    "copyhold-accounts-namespace",
+    "copyhold-tenants",
+    "copyhold-tenant-label",
+    "copyhold-permit-accounts",
+    "copyhold-template-accounts",
+}
 
 
 def test_every_policy_for_unlabelled_built_in_objects_is_deleted_with_a_crd() -> None:

@@ -176,7 +176,7 @@ async def test_an_uninstall_removes_bindings_before_policies(memory: FakeCluster
     removed = await remove(cast(Cluster, memory))
     assert not memory.stored
     assert sorted(removed) == sorted(_titles())
-    assert [title.partition("/")[0] for title in removed] == [BINDING] * 11 + [POLICY] * 11
+    assert [title.partition("/")[0] for title in removed] == [BINDING] * 12 + [POLICY] * 12
     assert await remove(cast(Cluster, memory)) == ()
 
 
@@ -190,7 +190,7 @@ async def test_uninstall_ignores_a_policy_that_is_already_deleted(memory: FakeCl
         return await delete(resource, namespace, name, uid=uid, resource_version=resource_version)
 
     memory.delete = racing  # type: ignore[method-assign]
-    assert len(await remove(cast(Cluster, memory))) == 20
+    assert len(await remove(cast(Cluster, memory))) == 22
     assert not memory.stored
 
 
