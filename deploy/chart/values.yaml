@@ -46,6 +46,7 @@ rbac:
 
 # Limits the ServiceAccounts that the controller may impersonate. By default it may impersonate all, and so has the permissions
 # of a cluster administrator. The ServiceAccounts in other values of this chart are always allowed. See docs/guides/install.md.
+# values-production.yaml sets the recommended limit.
 impersonation:
   # Applies the limit even if both lists are empty.
   limited: false

@@ -11,6 +11,7 @@ images:
   newTag: 0.6.0
 resources:
 - namespace.yaml
+- accounts-namespace.yaml
 - serviceaccount.yaml
 - role-manager.yaml
 - role-watch.yaml

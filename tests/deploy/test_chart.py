@@ -100,8 +100,8 @@ EVERY = ["stakater-v1", "stakater-legacy", "stakater-v2"]
 def test_chart_and_kustomize_base_render_the_same_objects(
     helm: Helm, kubectl: Path, tmp_path: Path, families: list[str], components: list[str]
 ) -> None:
-    """The comparison omits the namespace, the CRDs, the hooks and Helm's own labels."""
-    base = {key(each): each for each in built(kubectl, tmp_path, components) if each["kind"] != "Namespace"}
+    """The comparison omits the release's namespace, the CRDs, the hooks and Helm's own labels."""
+    base = {key(each): each for each in built(kubectl, tmp_path, components) if key(each) != ("Namespace", "", "copyhold-system")}
     chart = {}
     tenants = {"tenants": "capsule"} if "capsule" in components else {}
     for each in helm.rendered({"crds": {"install": False}, "families": families, **tenants}):

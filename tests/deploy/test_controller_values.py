@@ -50,6 +50,10 @@ def test_the_roles_name_exactly_the_admission_policies_of_the_controller(family:
     [
         ({"impersonation": {"limited": True}}, {f"{HOME}/distributor"}),
         (
+            yaml.safe_load((CHART / "values-production.yaml").read_text()),
+            {f"{HOME}/distributor", "copyhold-accounts/*", "*/copyhold-runner"},
+        ),
+        (
             {"impersonation": {"namespaces": ["a", "123"], "serviceAccounts": ["b/x", "b/no", "*/z"]}},
             {f"{HOME}/distributor", "a/*", "123/*", "b/x", "b/no", "*/z"},
         ),

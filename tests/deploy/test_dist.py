@@ -13,6 +13,9 @@ import pytest
 import yaml
 
 from apis.kind import kinds
+from apis.meta import ACCOUNTS_NAMESPACE
+from policy.accounts_namespace import is_accounts_namespace
+from tests.compatibility.recordings import files_in
 from tests.deploy.image import ROOT, make_dist
 from tests.deploy.test_version import VERSION
 from tests.docs.console import Terminal, sections
@@ -45,6 +48,16 @@ def test_the_chart_and_the_manifests_use_the_given_image(dist: Path, helm: Helm)
         assert container["image"] == f"{IMAGE}:{VERSION}"
         crds = {each["metadata"]["name"] for each in manifests if each["kind"] == "CustomResourceDefinition"}
         assert crds == {kind.crd_name for kind in kinds()}
+
+
+def test_the_chart_has_the_production_values(dist: Path) -> None:
+    values = files_in(dist / CHART)["copyhold/values-production.yaml"]
+    assert values == (ROOT / "deploy/chart/values-production.yaml").read_bytes()
+
+
+def test_install_yaml_creates_the_accounts_namespace(dist: Path) -> None:
+    manifests = [each for each in yaml.load_all((dist / "install.yaml").read_text(), yaml.CSafeLoader) if each]
+    assert is_accounts_namespace(named(manifests, "Namespace", ACCOUNTS_NAMESPACE))
 
 
 def test_the_sdist_builds_the_same_wheel(dist: Path, tmp_path: Path) -> None:

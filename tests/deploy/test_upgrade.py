@@ -10,6 +10,8 @@ from pathlib import Path
 import pytest
 import yaml
 
+from apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE
+from policy.accounts_namespace import is_accounts_namespace
 from tests.compatibility.recordings import each_release, files_in
 from tests.helm.assets import find as find_3
 from tests.helm4.assets import find as find_4
@@ -102,6 +104,9 @@ def exercise(
             assert deployment["spec"]["template"]["spec"]["containers"][0]["image"] == f"{REPOSITORY}:{version('copyhold')}"
             remove()
             assert not roles(api)
+            accounts = api.get(ref("v1", "Namespace", ACCOUNTS_NAMESPACE)).expect(200).body
+            assert is_accounts_namespace(accounts)
+            assert accounts["status"]["phase"] == "Active"
 
 
 @pytest.mark.parametrize("major", [3, 4])
@@ -162,7 +167,10 @@ def test_install_upgrade_and_uninstall_with_kubectl(
         is_switch = server_side and not before
         kubectl("apply", f"--server-side={server_side}", f"--force-conflicts={is_switch}", "-k", str(folder))
 
-    exercise(own, checkouts, apply, lambda: kubectl("delete", "-k", str(checkouts[1])), clears=not after)
+    def remove() -> None:
+        kubectl("delete", "-k", str(checkouts[1]), "--selector", f"!{ACCOUNTS_LABEL}")
+
+    exercise(own, checkouts, apply, remove, clears=not after)
 
 
 @pytest.mark.sampled(3)

@@ -114,6 +114,6 @@ def test_the_roles_in_the_guides_are_sufficient(reader: Reader) -> None:
         patch = f'{{"spec":{{"serviceAccount":{{"namespace":"{namespace}","name":"{name}"}}}}}}'
         return f"patch gtr settings --type merge --dry-run=server -p '{patch}'"
 
-    assert "impersonate" in reader.shell(f"{tool} {naming('platform', 'other')}").stderr
+    assert "impersonate" in reader.shell(f"{tool} {naming('copyhold-accounts', 'other')}").stderr
     assert "--allow-service-account" in reader.shell(f"kubectl {naming(NAMESPACE, 'copyhold')}").stderr
     reader.output(f"kubectl {naming(NAMESPACE, 'distributor')}")
