@@ -16,7 +16,7 @@ from time import monotonic
 from apis.copyhold.duration import seconds
 from apis.intent import Family, Identity
 from apis.kind import find
-from apis.meta import Key, Manifest, Ref
+from apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref
 from apis.problems import Blocked, Gone, Invalid, Problem
 from apis.reasons import Reason
 from apis.values import value_class
@@ -225,6 +225,9 @@ class _Runner:
         if others:
             remedy = "stop it, or choose another cluster"
             raise Invalid(Reason.INVALID, f"a Copyhold controller is running on this cluster ({', '.join(others)}): {remedy}")
+        if ACCOUNTS_NAMESPACE in self.example.namespaces:
+            why = f"{self.example.setup.folder} declares Namespace {ACCOUNTS_NAMESPACE}, and the test would delete it"
+            raise Invalid(Reason.INVALID, f"{why}: remove it from the files, because the test creates it if it is missing")
         for ref in self.example.makes():
             with suppress(Blocked):  # a kind that is not served has no objects
                 if await self.client.read(ref) is not None:

@@ -12,6 +12,7 @@ from xml.etree import ElementTree
 import pytest
 from click.testing import CliRunner, Result
 
+from apis.meta import ACCOUNTS_NAMESPACE
 from manager.cli.commands import main
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.tether import tethered
@@ -154,6 +155,17 @@ def test_example_is_refused_if_its_objects_already_exist(run: Play, folder: Fold
     assert "use the existing objects with --keep" in result.stdout
     assert api.get(there).expect(200).body["data"] == {"mine": "1"}
     assert api.get(ref("v1", "Namespace", name)).status == 404
+
+
+@pytest.mark.e2e
+def test_an_example_must_not_declare_the_accounts_namespace(run: Play, folder: Folder, api: Api) -> None:
+    shared = ref("v1", "Namespace", ACCOUNTS_NAMESPACE)
+    place = folder(EXPECTED)
+    (place / "cluster" / "more.yaml").write_text(json.dumps(shared))
+    result = run(place)
+    assert result.exit_code == 1, result.output
+    assert f"declares Namespace {ACCOUNTS_NAMESPACE}, and the test would delete it: remove it from the files" in result.stdout
+    assert "deletionTimestamp" not in api.get(shared).expect(200).body["metadata"]
 
 
 @pytest.mark.soak
