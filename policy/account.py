@@ -5,7 +5,7 @@ from dataclasses import field, replace
 
 from apis.intent import Family, Identity, Intent
 from apis.kind import Parent
-from apis.meta import ACCOUNTS_NAMESPACE, text_at
+from apis.meta import ACCOUNTS_NAMESPACE, GROUP, text_at
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.values import value_class
@@ -102,7 +102,8 @@ def named_account(subject: Parent) -> Identity | None:
     """The ServiceAccount in the spec of a cluster-scoped parent or permit template, even if the rest of it is invalid."""
     path = ("spec", account_field(subject))
     name, namespace = (text_at(subject.object, *path, part) for part in ("name", "namespace"))
-    return Identity(namespace or ACCOUNTS_NAMESPACE, name) if name and not subject.namespace else None
+    is_global = subject.kind.group == GROUP and not subject.namespace  # an owner of the library can have any field
+    return Identity(namespace or ACCOUNTS_NAMESPACE, name) if name and is_global else None
 
 
 def account_field(subject: Parent) -> str:

@@ -1,16 +1,16 @@
-"""Keeps the ServiceAccounts of cluster-scoped parents in namespaces that no team can use."""
+"""Checks the ServiceAccounts of a change: no team can use those of the platform, and no permit loses its runner."""
 
 from collections.abc import Sequence
 
-from apis.copyhold import globalresourcepermittemplate, globaltenantresource
+from apis.copyhold import globalresourcepermittemplate, globaltenantresource, resourcepermit
 from apis.kind import Parent
-from apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, Manifest
+from apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, Manifest, text_at
 from apis.problems import Blocked, Forbidden
 from apis.reasons import Reason
 from manager.apply.session import Session
 from manager.apply.writes import Write
 from manager.dryrun.user_reads import Unreadable
-from manager.inspect.gathering import gather
+from manager.inspect.gathering import gather, objects_of
 from manager.inspect.planner import Planner
 from manager.kube.permissions import review_status
 from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
@@ -42,6 +42,29 @@ async def check_new_accounts(session: Session, planner: Planner, parents: Sequen
             fault = f"namespace {account.namespace} {whose}, whose users could use ServiceAccount {account.name}"
             remedy = f"omit that namespace, which puts the ServiceAccount into {ACCOUNTS_NAMESPACE}, or add --force"
             raise Blocked(Reason.ACCOUNT_REFUSED, f"{parent}: spec.{account_field(parent)}: {fault}: {remedy}")
+
+
+async def check_runners(session: Session, parents: Sequence[Parent]) -> None:
+    """Raise Blocked if the roles of a permit template would move to another ServiceAccount while its permits need them."""
+    for template in (each for each in parents if each.kind.lower is None):
+        live = await session.read(template)
+        if live is not None and _runner(live) != _runner(template):
+            await check_unused(session, template, "the permissions of the present spec.impersonation")
+
+
+def _runner(template: Parent) -> object:
+    return named_account(template) or text_at(template.object, "spec", "impersonation", "name")
+
+
+async def check_unused(session: Session, template: Parent, what: str) -> None:
+    """Raise Blocked while a permit has targets, which it deletes with the roles of its template."""
+    for manifest in await objects_of(session.planner_for([template]).reader, resourcepermit.KIND):
+        permit = Parent(resourcepermit.KIND, manifest)
+        kind, name = (text_at(manifest, "spec", "template", field) for field in ("kind", "name"))
+        uses_it = (kind, name) == (template.kind.kind, template.name) and template.namespace in ("", permit.namespace)
+        if uses_it and any(not record.gone for record in (await session.records(permit)).values()):
+            remedy = f"wait for its end, or run `copyhold permit expire {permit.name} -n {permit.namespace}`"
+            raise Blocked(Reason.ACTIVE, f"{template}: {permit} still needs {what}: {remedy}")
 
 
 async def namespace_writes(planner: Planner, accounts: Sequence[Write]) -> list[Write]:

@@ -11,7 +11,7 @@ from apis.meta import ACCOUNTS_NAMESPACE, RBAC, Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
-from manager.apply.accounts import check_new_accounts, check_users, namespace_writes
+from manager.apply.accounts import check_new_accounts, check_runners, check_users, namespace_writes
 from manager.apply.checks import check_grants, check_role_tools, check_tools, check_writes, definition_of
 from manager.apply.ordering import await_controller, check_order
 from manager.apply.readers import PendingDryRun, UserView
@@ -178,6 +178,7 @@ async def _file_write(session: Session, planner: Planner, files: Folder, item: F
 
 
 async def _role_change(session: Session, planner: Planner, parents: Sequence[Parent], scope: RoleScope) -> RoleChange:
+    await check_runners(session, parents)
     output = await rbac(planner, [parent.ref for parent in parents], scope)
     found = await generated_roles(session, parents, output.objects.keys())
     live = found.own

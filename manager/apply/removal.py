@@ -4,12 +4,11 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from apis.copyhold import resourcepermit
 from apis.kind import Parent
 from apis.meta import RBAC, Key, text_at
 from apis.problems import Blocked, Gone, Invalid, Stale
-from apis.reasons import Reason
 from apis.values import value_class
+from manager.apply.accounts import check_unused
 from manager.apply.change import offering_skip
 from manager.apply.checks import check_role_tools, check_tools, check_verb
 from manager.apply.ordering import refuse_risks
@@ -17,7 +16,6 @@ from manager.apply.roles import FoundRoles, generated_roles
 from manager.apply.session import Forecast, Session, forecast
 from manager.dryrun.deletions import Deletions
 from manager.dryrun.partial_change import GivenObjects
-from manager.inspect.gathering import objects_of
 from manager.kube.resources import RBAC_RESOURCES
 from policy.apply.grants import Objects, is_elsewhere
 from policy.rbac.generated import ENDS_WITH_PARENT, role_name
@@ -67,19 +65,8 @@ async def _deletable_roles(session: Session, named: Sequence[Parent], existing: 
     for key in (key for key in roles.own if not is_elsewhere(key)):
         await check_verb(session.cluster, "delete", RBAC_RESOURCES[key.kind], key)
     for template in (each for each in named if each.kind.lower is None):
-        await _check_unused(session, template)
+        await check_unused(session, template, "its roles")
     return roles
-
-
-async def _check_unused(session: Session, template: Parent) -> None:
-    """Raise Blocked while a permit has targets, which it deletes with the roles of its template."""
-    for manifest in await objects_of(session.planner_for([template]).reader, resourcepermit.KIND):
-        permit = Parent(resourcepermit.KIND, manifest)
-        kind, name = (text_at(manifest, "spec", "template", field) for field in ("kind", "name"))
-        uses_it = (kind, name) == (template.kind.kind, template.name) and template.namespace in ("", permit.namespace)
-        if uses_it and any(not record.gone for record in (await session.records(permit)).values()):
-            remedy = f"wait for its end, or run `copyhold permit expire {permit.name} -n {permit.namespace}`"
-            raise Blocked(Reason.ACTIVE, f"{template}: {permit} still needs its roles: {remedy}")
 
 
 async def delete_parent(session: Session, parent: Parent) -> None:

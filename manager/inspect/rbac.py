@@ -148,6 +148,9 @@ class _Builder:
         outline, explicit = self._outline(subject, instance, records)
         groups = [await self._with_copied_bindings(subject, group) for group in outline.groups]
         identity = await self._add_account(subject, explicit, records)
+        if self.scope is RoleScope.CLUSTER and outline.may_escalate and identity.namespace != ACCOUNTS_NAMESPACE:
+            users = f"every user who can run Pods in namespace {identity.namespace}"
+            self._warn(subject, f"with --scope cluster, {users} can use its permissions in all namespaces")
         outline = replace(outline, groups=tuple(groups), scope=self.scope.resolved(identity), bind_roles=bind_roles(subject))
         await self._add_roles(subject, role_name(subject), outline, identity)
         if subject.namespace and instance is None:

@@ -84,7 +84,10 @@ def interim_roles(live: Objects, wanted: Objects) -> dict[Key, Manifest]:
 
 def _kept(live: Objects, root: Manifest) -> list[Key]:
     """The old objects without the bindings of a former ServiceAccount. A tenant could keep those by making the parent fail."""
-    return [key for key, manifest in live.items() if manifest.get("subjects", root["subjects"]) == root["subjects"]]
+    former = {
+        (key.namespace, key.name) for key, each in live.items() if each.get("subjects", root["subjects"]) != root["subjects"]
+    }
+    return [key for key in live if (key.namespace, key.name) not in former]  # a role and its binding share their entry
 
 
 def widened(live: Manifest | None, wanted: Manifest) -> Manifest:

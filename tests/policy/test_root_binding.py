@@ -66,3 +66,4 @@ def test_apply_keeps_the_old_roles_until_the_parent_is_ready_but_not_for_a_forme
     live = output("a")
     assert replaced(live, interim_roles(live, output("b"))) == set()
     assert replaced(live, interim_roles(live, output("a", account="next"))) == {("RoleBinding", "a")}
+    assert ("ClusterRoleBinding", "") in replaced(output(""), interim_roles(output(""), output("", account="next")))

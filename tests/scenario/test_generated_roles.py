@@ -1,11 +1,17 @@
 """The output of `copyhold rbac` after the first day: a removal together with its parent, and namespaces that return."""
 
 import re
+from datetime import UTC, datetime
 
 import pytest
 
+from apis.copyhold.globaltenantresource import KIND
+from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Ref
-from policy.rbac.generated import FINALIZER, LABELS
+from policy.findings.collect import findings
+from policy.kube.timestamps import format_time
+from policy.rbac.generated import ENDS_WITH_PARENT, FINALIZER, LABELS
+from policy.rbac.prune_roles import is_prune_role
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING
 from tests.support.embedded import beside
@@ -15,9 +21,9 @@ from tests.support.process import uninstalled
 from tests.support.stage import VERSION, config_map
 
 
-def folder(stage, space, *words, sources=(), **fields):
+def folder(stage, space, *words, sources=(), home="", **fields):
     """Apply the output for a parent with one group, and the parent. Returns the parent and the output."""
-    account = {"name": "generated", "namespace": stage.home}
+    account = {"name": "generated", "namespace": home or stage.home}
     spec = {
         "serviceAccount": account,
         "scope": "AllNamespaces",
@@ -62,10 +68,7 @@ def test_a_revert_prunes_its_target_long_after_the_roles_were_narrowed(stage, to
         stage.api.delete(each).expect(200, 202)
     for _ in range(3):  # the controller checks the old role at later and later times
         manager.clock.forward(minutes=20)
-        start = len(manager.sent)
-        eventually(
-            lambda start=start: manager.clock.forward(seconds=10) or old[0]["metadata"]["name"] in str(manager.sent[start:])
-        )
+        is_checked(manager, old[-1])
 
     stage.edit(parent, resources=groups)
     stage.gone(deny)
@@ -101,16 +104,96 @@ def test_a_removed_folder_waits_for_a_confirmation_without_its_service_account(s
         stage.gone(each)
 
 
+def prune_roles(printed):
+    return [each for each in printed if is_prune_role(Ref.of(each).key)]
+
+
+def is_checked(manager, role):
+    """Let time pass until the controller has read a role again."""
+    start = len(manager.sent)
+    eventually(lambda: manager.clock.forward(seconds=10) or Ref.of(role).name in str(manager.sent[start:]))
+
+
 @pytest.mark.essential
-def test_a_binding_that_is_deleted_alone_is_revoked(stage):
+def test_roles_that_are_deleted_long_before_their_parent_still_prune(stage):
+    """Without `PruneLast` on the roles, Argo CD deletes them first."""
     space = stage.namespace("team")
     manager = stage.manager()
-    _, (_, binding, _, pruning, _) = folder(stage, space, targets=[config_map("a")])
-    stage.api.delete(binding).expect(200, 202)
-    manager.clock.forward(seconds=31)
-    stage.gone(binding)
-    ends(stage, manager, pruning)
+    parent, printed = folder(stage, space, "--scope=cluster", targets=[config_map("a")], policy={"protect": True})
+    waiting = prune_roles(printed)
+    for each in reversed(printed):
+        stage.api.delete(each).expect(200, 202)
+    ends(stage, manager, *(each for each in printed if each not in waiting))
+    for _ in range(3):
+        manager.clock.forward(minutes=20)
+        is_checked(manager, waiting[0])
+    eventually(lambda: Ref.of(waiting[0]).name in stage.condition(parent, "RoleDeletionPending")["message"])
+    assert "RoleDeletionPending" in [each.reason for each in findings([Parent(KIND, stage.read(parent))], datetime.now(UTC))]
+
+    stage.api.delete(parent).expect(200, 202)
+    ends(stage, manager, config_map("a", None, space), parent, *printed)
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_a_tenant_resource_that_is_deleted_two_minutes_after_its_roles_leaves_nothing(stage):
+    space = stage.namespace("team", stage.tenant())
+    manager = stage.manager()
+    spec = {"serviceAccount": {"name": "app"}, "resources": [{"targets": [config_map("a")], "policy": {"protect": True}}]}
+    parent = ref(VERSION, "TenantResource", stage.name("app"), space) | {"spec": spec}
+    printed = apply_printed(stage, printed_rbac(given=[parent])).objects
+    stage.ready(stage.create(parent))
+    eventually(lambda: all(FINALIZER in stage.read(each)["metadata"].get("finalizers", ()) for each in printed[:-1]))
+    for each in printed:
+        stage.api.delete(each).expect(200, 202)
+    manager.clock.forward(minutes=2)
+    for each in (each for each in printed if each not in prune_roles(printed)):
+        stage.gone(each)
+    stage.api.delete(parent).expect(200, 202)
+    for each in (config_map("a", None, space), parent, *printed):
+        stage.gone(each)
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_a_deleted_prune_role_that_a_tenant_can_use_ends_in_spite_of_its_targets(stage):
+    space = stage.namespace("team", stage.tenant())
+    manager = stage.manager()
+    parent, printed = folder(stage, space, home=space, targets=[config_map("a")])
+    assert "Tenant solar" in stage.condition(parent, "AccountExposed")["message"]
+    for each in printed:
+        stage.api.delete(each).expect(200, 202)
+    manager.clock.forward(minutes=2)
+    is_checked(manager, prune_roles(printed)[0])
+    for each in prune_roles(printed):
+        stage.read(each)
+    manager.clock.forward(minutes=10)
+    ends(stage, manager, *printed)
     stage.read(config_map("a", None, space))
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("remedy", ["apply again", "remove the finalizer"])
+def test_a_deleted_prune_role_can_be_ended_while_its_parent_stays(stage, remedy):
+    """Git creates a role only after its deletion is complete."""
+    manager = stage.manager()
+    parent, printed = folder(stage, stage.namespace("team"), targets=[config_map("a")])
+    waiting = prune_roles(printed)
+    for each in printed[:-1]:
+        stage.api.delete(each).expect(200, 202)
+    ends(stage, manager, *(each for each in printed[:-1] if each not in waiting))
+    eventually(lambda: FINALIZER in stage.condition(parent, "RoleDeletionPending")["message"])
+
+    deleted = max(stage.read(each)["metadata"]["deletionTimestamp"] for each in waiting)
+    if remedy == "apply again":
+        eventually(lambda: format_time(datetime.now(UTC)) > deleted)  # the API server stores whole seconds
+        for each in (each for each in printed if each not in waiting):
+            stage.api.apply(each, manager="kubectl").expect(200, 201)
+    else:
+        for each in waiting:
+            stage.api.merge_patch(each, {"metadata": {"finalizers": None}}).expect(200)
+    ends(stage, manager, *waiting)
+    eventually(lambda: "RoleDeletionPending" not in str(stage.read(parent)["status"]))
 
 
 def test_the_roles_of_a_deleted_parent_lose_their_finalizer(stage):
@@ -120,9 +203,26 @@ def test_the_roles_of_a_deleted_parent_lose_their_finalizer(stage):
     eventually(lambda: not any(stage.read(each)["metadata"].get("finalizers") for each in printed))
 
 
+@pytest.mark.e2e
+def test_a_role_that_ends_with_its_parent_waits_for_a_restore_of_that_parent(stage):
+    manager = stage.manager()
+    roles = [ref(BINDING["apiVersion"], "ClusterRole", f"copyhold:globaltenantresource:{stage.name(word)}") for word in "ab"]
+    roles[0]["metadata"] |= {"labels": LABELS, "annotations": {ENDS_WITH_PARENT: "true"}}
+    roles[1]["metadata"] |= {"labels": LABELS}
+    ending, of_git = map(stage.create, roles)
+    eventually(lambda: len([key for key in manager.controller.cache.roles if stage.mark in key.name]) == 2)
+    manager.idle()
+    stage.read(ending)
+    manager.clock.forward(hours=1)
+    manager.restart()
+    stage.gone(ending)
+    manager.idle()
+    stage.read(of_git)
+
+
 def test_a_named_namespace_may_be_created_later(stage):
     stage.manager()
-    folder(stage, stage.name("late"), targets=[config_map("a")])
+    folder(stage, stage.name("late"), "--scope=cluster", targets=[config_map("a")])
     stage.there(config_map("a", None, stage.namespace("late")))
 
 

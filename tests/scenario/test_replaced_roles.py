@@ -3,8 +3,8 @@
 import pytest
 
 from apis.meta import Ref
-from tests.scenario.test_generated_roles import ends, folder, quick_checks  # noqa: F401 - an autouse fixture
-from tests.support.api import eventually, ref
+from tests.scenario.test_generated_roles import ends, folder, is_checked, quick_checks  # noqa: F401 - an autouse fixture
+from tests.support.api import ref
 from tests.support.edits import BINDING
 from tests.support.printed_rbac import apply_printed, printed_rbac
 from tests.support.stage import VERSION, config_map
@@ -29,8 +29,7 @@ def test_an_output_for_another_namespace_is_applied_long_before_the_parent(stage
     ends(stage, manager, *main)
     for _ in range(3):
         manager.clock.forward(minutes=20)
-        start = len(manager.sent)
-        eventually(lambda start=start: manager.clock.forward(seconds=10) or Ref.of(prune).name in str(manager.sent[start:]))
+        is_checked(manager, prune)
 
     stage.edit(parent, resources=groups)
     binding = BINDING | {"metadata": BINDING["metadata"] | {"namespace": space}}

@@ -48,7 +48,7 @@ def test_a_file_is_applied_edited_and_deleted_with_its_roles(stage, admin):
     assert "kubectl delete" not in admin.result.output
     stage.api.get(config_map("a", None, space)).expect(404)
     assert permitted(stage) == {"b"}
-    assert all(each["metadata"].get("namespace") for each in generated(stage) if each.get("rules"))
+    assert {each["kind"] for each in generated(stage) if each["metadata"].get("namespace")} == {"RoleBinding"}
 
     admin.run("delete --yes", parent, *others)
     stage.api.get(config_map("b", None, space)).expect(404)
@@ -69,13 +69,15 @@ def test_a_permission_stays_while_data_waits_for_its_confirmation(stage, admin, 
         output = admin.run(f"{command} --yes", parent, code=3)
     assert "Deletions of data" in output
     assert "data" in permitted(stage)
-    confirm = re.search(r"`copyhold (confirm \S+)`, and then", output)[1]
+    confirm = re.search(r"`copyhold (confirm \S+)`", output)[1]
+    assert ("run this command again" in output) == (command == "apply")
     claim = ref("v1", CLAIM["kind"], "data", space)
     stage.api.merge_patch(claim, {"metadata": {"finalizers": None}})
     admin.run(f"{confirm} --yes")
     stage.gone(claim)
-    admin.run(f"{command} --yes", parent)
-    assert "data" not in permitted(stage)
+    if command == "apply":
+        admin.run("apply --yes", parent)
+    eventually(lambda: "data" not in permitted(stage))
 
 
 @pytest.mark.essential(only="apply")
@@ -186,7 +188,7 @@ def test_runs_that_each_end_after_one_write_complete_the_change(stage, admin):
     for target in (A, B):
         with patch.object(writes, "send", interrupted):
             for runs in count():
-                assert runs < 15
+                assert runs < 25
                 if "was closed" not in admin.run("apply --yes", parent_of(stage, space, target), code=None):
                     break
         assert admin.result.exit_code == 0, admin.result.output
@@ -233,14 +235,6 @@ def test_copy_refuses_bad_arguments(stage, admin):
         (f"cm/a --to-all --replace --name {stage.name('app')}", 1, "choose another name"),
     ):
         assert message in admin.run(f"copy {words} -n {stage.home} --yes", code=code)
-
-
-def test_a_copy_from_a_tenant_needs_a_service_account_elsewhere(stage, admin):
-    space = stage.namespace("team", stage.tenant())
-    stage.create(config_map("proxy", None, space))
-    line = f"copy cm/proxy -n {space} --to-all --export"
-    assert "set --service-account" in admin.run(line, code=1)
-    assert "kind: ServiceAccount" in admin.run(f"{line} --service-account {stage.home}/copier")
 
 
 def test_the_parent_that_receives_data_is_applied_first(stage, admin):

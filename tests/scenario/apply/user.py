@@ -24,6 +24,10 @@ class User:
         assert "internal error" not in self.result.output
         return self.result.output
 
+    def status(self, parent):
+        """The output of `copyhold status` for one GlobalTenantResource."""
+        return CliRunner().invoke(main, ["status", f"gtr/{parent['metadata']['name']}", "--kubeconfig", self.kubeconfig]).output
+
 
 def parent_of(stage, space, *targets, policy=None, **spec):
     group = {"namespaceNames": {"include": [space]}, "targets": list(targets), "policy": policy or {}}
@@ -34,8 +38,11 @@ def parent_of(stage, space, *targets, policy=None, **spec):
 
 def generated(stage):
     """The generated roles and bindings of this test."""
-    plurals = ("roles", "clusterroles", "rolebindings", "clusterrolebindings")
-    found = [each for plural in plurals for each in stage.api.request("GET", f"/apis/{RBAC}/v1/{plural}").body["items"]]
+    found = [
+        {"apiVersion": f"{RBAC}/v1", "kind": kind, **each}
+        for kind in ("Role", "ClusterRole", "RoleBinding", "ClusterRoleBinding")
+        for each in stage.api.request("GET", f"/apis/{RBAC}/v1/{kind.lower()}s").body["items"]
+    ]
     return [each for each in found if each["metadata"]["name"].startswith("copyhold:") and stage.mark in each["metadata"]["name"]]
 
 
