@@ -15,8 +15,10 @@ from apis.meta import (
     GROUP,
     MANAGED,
     ORIGIN_PREFIX,
+    OVERRIDDEN_PREFIX,
     PARENT_EXTRA,
     PARENT_PREFIX,
+    SHARED_PREFIX,
 )
 from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 from manager.admission.protection import RESTORE_REMEDY, labelled
@@ -41,7 +43,7 @@ def _is_permit(thing: str, annotations: str) -> str:
     )
 
 
-_PERMIT_PREFIXES = [ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, ADDED_PREFIX, ORIGIN_PREFIX]
+_PERMIT_PREFIXES = [ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, ADDED_PREFIX, ORIGIN_PREFIX, OVERRIDDEN_PREFIX, SHARED_PREFIX]
 _PERMIT_KEPT = (
     f"{_is_permit('oldObject', 'variables.old')}"
     f" && oldObject.metadata.labels[?('{PARENT_PREFIX}' + uid)] == object.metadata.labels[?('{PARENT_PREFIX}' + uid)]"

@@ -9,6 +9,7 @@ kind and name. Metadata that another controller copies (from a Service to its En
 | any for a local parent that deletes or joins what the platform has locked, or changes the platform's fields | no |
 | update for a local parent that adds an owner reference to what the platform protects | no |
 | update that adds an owner reference, by a bound user | only with the verb delete on the kind, cluster-wide |
+| update that sets `immutable`, by a bound user or for a local parent of the platform's object | no |
 | any other by a system component or with the controller's extra | yes, unless it protects an object that has forged metadata |
 | a restore of a target, or of its managedFields, by a user who may update `records.copyhold.dev` | yes |
 | a restore by that user over an existing target, with a new `velero.io/restore-name` | yes; for a permit, only that label |
@@ -94,7 +95,7 @@ def protection(controller_namespaces: Sequence[str] = ()) -> AdmissionPolicy:
         },
         variables=_variables(controller_namespaces),
         eager=("self", "marks", "oldMarks", "held", "wasHeld", "parents", "binding", "platform", "sameMarks", "changed"),
-        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING, _YIELDING, _OWNING),
+        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING, _YIELDING, _OWNING, _FREEZING),
     )
 
 
@@ -419,5 +420,20 @@ _OWNING = Validation(
         "variables.what + ' is protected by ' + variables.holder + ', and the garbage collector could delete it with a new '"
         f" + 'owner: leave metadata.ownerReferences unchanged' + ({IS_MANAGER} ? ''"
         " : ', or ask for the verb delete on ' + request.resource.resource + ' in all namespaces')"
+    ),
+)
+_BECOMES_IMMUTABLE = (
+    "(request.kind.group == '' && request.kind.kind in ['ConfigMap', 'Secret']"
+    " && object.?immutable.orValue(false) && !oldObject.?immutable.orValue(false))"
+)
+_FREEZING = Validation(
+    expression=(
+        f"variables.ending || !variables.wasHeld || object == null || !{_BECOMES_IMMUTABLE} || ({IS_MANAGER}"
+        f" ? !{IS_RESTRICTED} || variables.guards.size() == 0 : variables.binding.size() == 0)"
+    ),
+    message="the object is protected, and its parent could not update it if it were immutable",
+    explain=(
+        "variables.what + ' is protected by ' + variables.holder"
+        " + ', which could not update an immutable object: leave the field immutable unset'"
     ),
 )

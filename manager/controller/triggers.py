@@ -10,6 +10,7 @@ from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.parts import ANY_UNIT, part
 from apis.reasons import Reason
+from apis.record import SHARED
 from apis.values import value_class
 from manager.controller.cache import Cache, is_ready, visible_change
 from manager.controller.queue import Queue
@@ -21,6 +22,7 @@ from manager.reconcile.rendering.sources import Source
 from manager.reconcile.state import ParentState
 from policy.indexes import Index, tracked
 from policy.plan.dependencies import satisfies_dependents
+from policy.plan.ownership.exceptions import overridable, overridden_keys
 from policy.ssa.ownership import Live
 from policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy, TenantSource, covers, in_scope, labels_of
 
@@ -93,6 +95,8 @@ class Triggers:
         if visible_change(before, after):
             self.queue.add(after.uid)
             self._queue_awaiting(after)
+        if before is not None and after.traits.temporary and before.status.get("phase") != after.status.get("phase"):
+            self._queue_overridden(after)
 
         if (heirs := after.status.get("heirs")) and (before is None or before.status != after.status):
             # A new entry of `status.heirs` may have changed since it was rendered, and no event has queued this parent for
@@ -109,6 +113,15 @@ class Triggers:
         if before is None or before.generation != after.generation:
             named = self.cache.named(before) if before is not None else frozenset()
             self._queue_templates(named | self.cache.named(after))
+
+    def _queue_overridden(self, permit: Parent) -> None:
+        """A parent takes its fields back from an ended permit, whose ServiceAccount may be unable to restore them."""
+        for key in overridden_keys(permit):
+            for hold in overridable(key, self.index.live(key)):
+                state = self.states.get(hold.parent)
+                record = state.records.get(key) if state is not None else None
+                if record is not None and record.reason == Reason.OVERRIDDEN:
+                    self.queue.add(hold.parent, None if record.unit == SHARED else {record.part})
 
     def _queue_heirs(self, parent: Parent) -> None:
         for uid in parent.status.get("heirs") or ():

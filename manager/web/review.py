@@ -32,7 +32,7 @@ from manager.web.request_form import create
 from manager.web.viewer import Viewer
 from policy.kube.conditions import ready_of
 from policy.permits.access import access_of
-from policy.permits.exceptions import NEEDS_CONTROLLER
+from policy.permits.exceptions import NEEDS_CONTROLLER, lost_values
 from policy.permits.extension import ended_early
 from policy.permits.fail_safe import timer_note, without_timers
 from policy.permits.overlap import overlap_warnings
@@ -124,6 +124,7 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         requester=requester,
         sessions=session_warning(status),
         needs_controller=NEEDS_CONTROLLER,
+        lost_values=lost_values,
         preview=await preview(viewer, permit),
         shown_status=without_timers(status),
         timer_note=timer_note(status),

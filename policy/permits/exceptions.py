@@ -10,7 +10,7 @@ from apis.reasons import Reason
 from policy.kube.conditions import cut
 from policy.plan.decision import Decision, Owner, Verb
 from policy.plan.order import Plan
-from policy.plan.ownership.exceptions import overridable
+from policy.plan.ownership.exceptions import can_record, overridable, previewed_key
 from policy.plan.ownership.ranking import ParentOf
 from policy.ssa.baseline_values import is_client, owned_fields, recorded_values, value_at
 from policy.ssa.field_sets import readable
@@ -20,7 +20,7 @@ from policy.withheld import templates_see_secrets
 LONGEST_VALUE = 200
 _UNKNOWN = "a GlobalTenantResource"
 
-NEEDS_CONTROLLER = "At the end, the controller restores the parent's value. failSafe cannot do that during an outage."
+NEEDS_CONTROLLER = "At the end, the controller restores the earlier value. failSafe cannot do that during an outage."
 
 
 def override_texts(decision: Decision, owner: Owner, after: Manifest, parent_of: ParentOf) -> Iterator[str]:
@@ -30,7 +30,9 @@ def override_texts(decision: Decision, owner: Owner, after: Manifest, parent_of:
     values = recorded_values(after, mine, owned_fields(after, mine))
     for hold in () if values else overridable(decision.key, decision.item.live):
         yield f"adds fields to the object of {parent_of(hold.parent) or _UNKNOWN}"
-    for field in sorted({field for writer, field in values if is_client(writer)}):
+    for field in sorted(
+        {field for (writer, field), old in values.items() if is_client(writer) and old != value_at(after, field)}
+    ):
         yield f"{readable(field)}, overrides another client"
     for (uid, field), before in sorted(values.items()):
         if is_client(uid):
@@ -45,10 +47,17 @@ def _shown(value: Any) -> str:
     return cut(value if isinstance(value, str) else orjson.dumps(value).decode(), LONGEST_VALUE)
 
 
+def lost_values(row: Manifest) -> list[str]:
+    """One text for each value that a row of a preview replaces for good."""
+    if row.get("verb") == "Conflict" or can_record(previewed_key(row)):
+        return []
+    return [f"{path} does not get its present value back at the end" for path in row.get("taken") or ()]
+
+
 def overrides_of(status: Manifest) -> dict[Key, list[str]]:
     """The texts in a permit's preview, by target."""
     rows = (row for row in status.get("preview") or () if row.get("overrides"))
-    return {Key(row.get("group", ""), row["kind"], row.get("namespace", ""), row["name"]): row["overrides"] for row in rows}
+    return {previewed_key(row): row["overrides"] for row in rows}
 
 
 def without_creates(plan: Plan, status: Manifest) -> Plan:

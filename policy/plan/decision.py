@@ -142,6 +142,7 @@ class Decision:
     former_owners: frozenset[str] = frozenset()  # the UIDs of the owner references that an orphan loses
     has_inherited: bool = False  # fields have just passed to the parent, and their previous owner may claim them again
     skips_wave: bool = False  # its item has left, or may have withdrawn access
+    insists: bool = False  # its writes are bound only to the object's UID, because another client keeps changing the object
 
     @property
     def key(self) -> Key:

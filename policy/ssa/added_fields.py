@@ -3,7 +3,7 @@
     added-fields.copyhold.dev/<uid>: {"v1":[["data"],["data","debug"]]}
 
 The annotation has the API version and the paths. It is written only if removing these paths has the effect of a release.
-A replaced value therefore counts as added.
+A replaced value therefore counts as added, and returns if `baseline_values.py` has recorded it.
 """
 
 from collections.abc import Iterator
@@ -14,6 +14,7 @@ import orjson
 
 from apis.meta import ADDED_PREFIX, Manifest, Ref, text_at
 from policy.kube import velero
+from policy.ssa.baseline_values import permit_values
 from policy.ssa.entries import UNKNOWN, Entries, below, entries_of, is_own, pinned, replacing, revoked
 from policy.ssa.fields import Path, at
 from policy.ssa.ownership import own_marks, pointer
@@ -100,7 +101,11 @@ def removal_patch(found: Manifest, uid: str) -> list[Manifest] | None:
     # A field that a later permit shares must not outlive that permit.
     values = (_keys(path) for path in paths if not isinstance(at(found, path), dict))
     restores = reduce(revoked, values, restores)
-    operations = [{"op": "remove", "path": pointer(path)} for path in removed]
+    earlier = permit_values(found, uid)
+    operations = [
+        {"path": pointer(path)} | ({"op": "add", "value": earlier[_keys(path)]} if _keys(path) in earlier else {"op": "remove"})
+        for path in removed
+    ]
     return pinned(found, [*operations, *replacing(found, [*clients, *restores])])
 
 

@@ -1,26 +1,25 @@
-"""Stores on a target the parent's values of the fields that a permit overrides, so that the permit's end needs no parent.
+"""Stores on a target the earlier values of the fields that a permit overrides, so that the permit's end needs only the object.
 
     overridden.copyhold.dev/<uid>: [["<the parent's UID>", ["f:spec", "f:hard", "f:pods"], "10"]]
 
 The permit records the values that it replaces. The parent records those that it leaves out of an apply, and its record wins.
 The value null means that the parent no longer renders the field.
-Any other client is recorded as `<operation>/<field manager>`.
+Any other client is recorded as `<operation>/<field manager>`. A record counts only if admission guards it.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import reduce
-from itertools import filterfalse
 from typing import Any
 
 import orjson
 
-from apis.meta import OVERRIDDEN_PREFIX, Manifest, Ref, text_at
+from apis.meta import OVERRIDDEN_PREFIX, TARGET_PREFIX, Manifest, Ref, text_at
 from policy.ssa.entries import PATCHER, entries_of, field_set, granted, is_own, part_of, revoked
-from policy.ssa.field_sets import Field, Fields, as_tree, fields_of
-from policy.ssa.ownership import Holding, entry_of, extract
+from policy.ssa.field_sets import Field, Fields, as_tree, fields_of, with_ancestors
+from policy.ssa.ownership import Holding, Live, entry_of, extract, pointer
 from policy.ssa.payload import annotated, identity_only
+from policy.ssa.permit_marks import permit_marks
 from policy.ssa.transfer import rendered
-from policy.ssa.writers import REPLICAS, is_parent
 
 Values = dict[tuple[str, Field], Any]
 """By the parent's UID or the client, and the field."""
@@ -36,17 +35,32 @@ def is_client(writer: str) -> bool:
 def client_values(found: Manifest, fields: Fields) -> Values:
     """The values of these fields, for each client that owns one. A write to `scale` counts as an update of the object."""
     values: Values = {}
-    for entry in filterfalse(is_parent, entries_of(found)):
+    for entry in entries_of(found):
         operation = "Update" if entry.get("subresource") else entry["operation"]
         client = f"{operation}/{entry.get('manager', '')}"
         values |= {(client, field): value_at(found, field) for field in fields & fields_of(entry)}
     return values
 
 
-def scaled_value(found: Manifest, manifest: Manifest) -> Values:
-    """The replicas that a manifest takes from no owner. `scale` records none if the field had only its default before."""
-    unowned = rendered(REPLICAS, manifest) - fields_of(*entries_of(found))
-    return {(_NO_OWNER, field): value_at(found, field) for field in rendered(unowned, found)}
+def unowned_values(found: Manifest, manifest: Manifest) -> Values:
+    """The values that a manifest takes from no owner, such as defaults. `scale` records no owner for a default either."""
+    owned = fields_of(*entries_of(found))
+    containers = with_ancestors(owned)
+    wanted = {name: value for name, value in manifest.items() if name not in ("apiVersion", "kind", "status")}
+    wanted["metadata"] = {place: manifest["metadata"].get(place) or {} for place in ("labels", "annotations")}
+    unowned = rendered(frozenset(_leaves(wanted)) - containers, found)
+    if _guarded_uids(found):  # after a loss of managedFields, an equal value can be that of a permit
+        unowned = frozenset(field for field in unowned if value_at(found, field) != value_at(manifest, field))
+    return {(_NO_OWNER, field): value_at(found, field) for field in unowned}
+
+
+def _leaves(content: Manifest, parent: Field = ()) -> Iterator[Field]:
+    """The path of each value in these maps. A list is one value."""
+    for key, value in content.items():
+        if isinstance(value, dict):
+            yield from _leaves(value, (*parent, f"f:{key}"))
+        else:
+            yield (*parent, f"f:{key}")
 
 
 def with_restored_owners(found: Manifest, permit: Holding) -> Manifest:
@@ -77,19 +91,43 @@ def owned_fields(found: Manifest, holdings: Iterable[Holding]) -> Fields:
     return fields_of(*({"fieldsV1": entry_of(found, hold.manager)} for hold in holdings))
 
 
+def guarded_permits(found: Manifest, live: Live) -> list[Holding]:
+    """The holdings of the permits whose metadata admission guards. A user can forge any other."""
+    guarded = _guarded_uids(found)
+    return [hold for hold in live.holdings if hold.parent in guarded]
+
+
+def _guarded_uids(found: Manifest) -> set[str]:
+    return {permit.uid for permit in permit_marks(Ref.of(found).key, found["metadata"])}
+
+
 def recorded_values(found: Manifest, holdings: Iterable[Holding], fields: Fields) -> Values:
     """The values that these holders have recorded for these fields. A later holder wins."""
+    guarded = _guarded_uids(found)
     values: Values = {}
     for hold in holdings:
-        if hold.has_baseline:
+        if hold.has_baseline and (hold.parent in guarded or _is_protected_by(found, hold)):
             values |= _parsed(text_at(found, "metadata", "annotations", f"{OVERRIDDEN_PREFIX}{hold.parent}"))
     return {(parent, field): value for (parent, field), value in values.items() if field in fields}
+
+
+def _is_protected_by(found: Manifest, hold: Holding) -> bool:
+    """Admission ignores a target annotation that names another object, so a user can forge that one."""
+    ref = Ref.of(found)
+    named = text_at(found, "metadata", "annotations", f"{TARGET_PREFIX}{hold.parent}")
+    return hold.protects and named == f"{ref.kind}.{ref.group}/{ref.name}"
+
+
+def permit_values(found: Manifest, uid: str) -> dict[Field, Any]:
+    """The earlier values in the record of a permit that `permit_marks` has found."""
+    values = _parsed(text_at(found, "metadata", "annotations", f"{OVERRIDDEN_PREFIX}{uid}"))
+    return {field: value for (_, field), value in values.items() if value is not None}
 
 
 def _parsed(text: str) -> Values:
     try:
         return {(str(parent), tuple(field)): value for parent, field, value in orjson.loads(text)}
-    except (ValueError, TypeError):  # a user can write anything to an unprotected object, and the parent then repairs it
+    except (ValueError, TypeError):  # release 0.5.0 did not guard the record on an unprotected object
         return {}
 
 
@@ -119,8 +157,20 @@ def _replaced(node: Any, field: Field, value: Any) -> Any:
     return {key: part for key, part in node.items() if key != name} if new is None else node | {name: new}
 
 
-def restoring_apply(found: Manifest, parent: Holding, values: Mapping[Field, Any]) -> Manifest:
-    """An apply for the parent's field manager that keeps its fields, and takes these back. It is pinned to this version."""
+def differences(before: Manifest, after: Manifest, path: tuple[str, ...] = ()) -> list[Manifest]:
+    """The JSON patch between two versions. It leaves the other keys of a map alone, which a client may write meanwhile."""
+    operations: list[Manifest] = []
+    for key in sorted(before.keys() | after.keys()):
+        old, new, place = before.get(key), after.get(key), (*path, key)
+        if isinstance(old, dict) and isinstance(new, dict):
+            operations += differences(old, new, place)
+        elif old != new:
+            operations.append({"path": pointer(place)} | ({"op": "remove"} if new is None else {"op": "add", "value": new}))
+    return operations
+
+
+def restoring_apply(found: Manifest, parent: Holding, values: Mapping[Field, Any], version: str) -> Manifest:
+    """An apply for the parent's field manager that keeps its fields, and takes these back. It is pinned to a `version`."""
     body = extract(with_values(found, values), as_tree(owned_fields(found, [parent]).union(values)))
-    identity = identity_only(Ref.of(found), found["metadata"]["uid"], found["metadata"]["resourceVersion"])
+    identity = identity_only(Ref.of(found), found["metadata"]["uid"], version)
     return body | {"metadata": body["metadata"] | identity["metadata"]}

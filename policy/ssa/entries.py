@@ -61,6 +61,12 @@ def pinned(found: Manifest, operations: Sequence[Manifest]) -> list[Manifest]:
     return [test, *operations] if operations else []
 
 
+def unpinned(operations: Sequence[Manifest], uid: str) -> list[Manifest]:
+    """The result of `pinned`, bound to any version of the object with this UID."""
+    test = {"op": "test", "path": "/metadata/uid", "value": uid}
+    return [test if each["path"] == "/metadata/resourceVersion" else each for each in operations]
+
+
 def field_set(paths: Iterable[Keys]) -> Manifest:
     """The field set that contains these paths."""
     fields: Manifest = {}

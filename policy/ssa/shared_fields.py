@@ -35,10 +35,15 @@ def with_shared_fields(body: Manifest, uid: str, fields: Fields) -> Manifest:
 
 def without_later_owners(found: Manifest, permit: Holding, parents: Collection[Holding]) -> Manifest:
     """The object in which a permit alone owns what it has added, apart from the fields of the other `parents`."""
-    ending = _added(found, permit) - with_ancestors(owned_fields(found, parents))
+    ending = ending_fields(found, permit, parents)
     list_entries = [field for field in ending if field[-1].startswith("k:")]  # with their defaults
     transfer = Transfer(lambda entry: ending | within(fields_of(entry), list_entries), from_subresources=True)
     return inherited(found, own_entry(permit.manager, found["apiVersion"]), transfer)
+
+
+def ending_fields(found: Manifest, permit: Holding, parents: Collection[Holding]) -> Fields:
+    """The fields that a permit has added, and that none of the other `parents` owns."""
+    return _added(found, permit) - with_ancestors(owned_fields(found, parents))
 
 
 def _added(found: Manifest, permit: Holding) -> Fields:

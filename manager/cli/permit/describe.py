@@ -15,7 +15,7 @@ from manager.permit_client.terms import approvers, automatic_and_start
 from manager.permits.status import count_approvals, digest_of, obstacle, phase_of, place_of, status_of, time_left, who
 from policy.kube.conditions import ready_of
 from policy.permits.access import access_of, namespaces_of
-from policy.permits.exceptions import NEEDS_CONTROLLER
+from policy.permits.exceptions import NEEDS_CONTROLLER, lost_values
 from policy.permits.excess import excess_of
 from policy.permits.fail_safe import timer_note, without_timers
 from policy.permits.grants import amounts_to_all
@@ -207,6 +207,7 @@ def _preview(status: Manifest) -> Iterator[StyledLine]:
         yield from (StyledLine(f"            {path}", style) for path in row.get("paths") or ())
         taken = "is owned by another field manager" if verb == "Conflict" else "is taken from another field manager"
         yield from (StyledLine(f"            {field} {taken}", "bold red") for field in row.get("taken") or ())
+        yield from (StyledLine(f"            {text}", "bold red") for text in lost_values(row))
         yield from (StyledLine(f"            {text}", "bold yellow") for text in row.get("overrides") or ())
     if any(row.get("overrides") for row in rows):
         yield StyledLine(f"  {NEEDS_CONTROLLER}", "dim")

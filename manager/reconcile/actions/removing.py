@@ -1,5 +1,6 @@
 """The actions that prune a target: delete, release and orphan."""
 
+from contextlib import suppress
 from dataclasses import replace
 
 import orjson
@@ -20,13 +21,14 @@ from manager.reconcile.applying.ssa import (
     reclaim,
     resource_for,
     try_read,
+    version_for,
 )
 from manager.reconcile.planning.live import read_metadata
 from policy.plan.decide import Decision, Owner, Verb, after_delete
 from policy.plan.ownership.kept import former_controller
 from policy.plan.ownership.returning import may_return, orphan_digest
 from policy.plan.records import settle
-from policy.plan.writing.overrides import before_end
+from policy.plan.writing.overrides import before_end, may_insist, removals_before_end
 from policy.plan.writing.write_options import has_merged, member
 from policy.removal.left_behind import release_command
 from policy.removal.leftovers import UNKNOWN_FIELDS
@@ -50,7 +52,7 @@ async def remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
         key.namespace,
         key.name,
         uid=live.uid,
-        resource_version=live.version,
+        resource_version=version_for(decision),
         actor=actor_for(owner),
         proof=proof_for(owner),
     )
@@ -85,8 +87,10 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     if decision.reason == Reason.RESTORED:
         return await _remove_added_fields(options, owner, decision)
     decision = await reclaim(options.cluster, owner, decision) or decision
-    if owner.temporary and not owner.local:
+    if owner.temporary:
         decision = await restore(options.cluster, owner, decision)
+    if decision.insists:
+        decision = await _remove_shared_fields(options, owner, decision)
     found = await try_read(options.cluster, owner, decision, required=has_merged(decision))
     found = found or await read_unchanged_metadata(options.cluster, owner, decision)
     check_unchanged(decision, found)
@@ -103,7 +107,7 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     record = decision.item.record
     assert live is not None  # noqa: S101 - only existing objects are released
     assert record is not None  # noqa: S101 - and only recorded ones
-    body = identity_only(record.ref, live.uid, live.version)
+    body = identity_only(record.ref, live.uid, version_for(decision))
     try:
         applied = await options.cluster.apply(
             resource_for(decision),
@@ -120,6 +124,33 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
         outcome = await orphan(options, owner, decision)
         return replace(outcome, decision=replace(decision, reason=Reason.TARGETS_LEFT_BEHIND, message=REQUIRED_FIELDS))
     return Outcome(decision, None, live=observe(applied.object), wrote=True)
+
+
+async def _remove_shared_fields(options: ExecuteOptions, owner: Owner, decision: Decision) -> Decision:
+    found = await try_read(options.cluster, owner, decision, required=False)
+    operations = pinned(found, removals_before_end(decision.item, owner, found)) if found else []
+    with suppress(Invalid):  # the release reports the fields that the object needs
+        return await patch(options.cluster, owner, decision, operations) or decision
+    return decision
+
+
+async def insisting(options: ExecuteOptions, owner: Owner, decision: Decision) -> Decision | None:
+    """The removal of a permit's target for a second attempt, if only clients have changed the object since the plan.
+
+    A client that writes all the time would otherwise prolong the permit.
+    """
+    planned = decision.item.live
+    if planned is None or not may_insist(decision, owner):
+        return None
+    found = await read_metadata(options.cluster, resource_for(decision), decision.key, actor_for(owner))
+    live = None if found is None else observe(found)
+    if live is None or live.uid != planned.uid or _holders(live) != _holders(planned):
+        return None
+    return replace(decision, item=replace(decision.item, live=live), insists=True)
+
+
+def _holders(live: Live) -> set[str]:
+    return {hold.manager for hold in live.holdings}
 
 
 async def _heirs(options: ExecuteOptions, decision: Decision) -> list[Holding]:

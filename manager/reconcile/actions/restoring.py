@@ -1,4 +1,4 @@
-"""Ends an exception before its permit releases the object: each overridden field gets the parent's value in one write."""
+"""Ends an exception before its permit releases the object: each overridden field gets its earlier value in one write."""
 
 from contextlib import suppress
 from dataclasses import replace
@@ -8,7 +8,7 @@ import orjson
 from apis.meta import Manifest
 from apis.problems import Invalid
 from manager.kube.interfaces import Cluster
-from manager.reconcile.applying.ssa import actor_for, check_unchanged, patch, proof_for, read, resource_for
+from manager.reconcile.applying.ssa import actor_for, check_unchanged, patch, proof_for, read, resource_for, version_for
 from policy.plan.decide import Decision, Owner
 from policy.plan.ownership.exceptions import overridable
 from policy.plan.writing.overrides import restoration, restoring_patch
@@ -20,7 +20,7 @@ async def restore(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     live = decision.item.live
     if live is None or not any(hold.has_baseline for hold in live.holdings):
         return decision
-    parents = overridable(decision.key, live)
+    parents = [] if owner.local else overridable(decision.key, live)
     with suppress(Invalid):  # a claim cannot shrink, for example; the permit must still end, and the parent reports the field
         for parent in parents:
             decision = await _return_fields(cluster, owner, decision, parent.manager)
@@ -31,7 +31,7 @@ async def restore(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
 
 
 async def _return_fields(cluster: Cluster, owner: Owner, decision: Decision, manager: str) -> Decision:
-    body = restoration(decision.item, owner, await _read_unchanged(cluster, owner, decision), manager)
+    body = restoration(decision.item, owner, await _read_unchanged(cluster, owner, decision), manager, version_for(decision))
     if body is None:
         return decision
     applied = await cluster.apply(

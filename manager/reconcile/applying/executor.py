@@ -10,7 +10,7 @@ from apis.reasons import Reason
 from manager.common.pacing import paced
 from manager.reconcile.actions.applying import apply, skip
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome, failure_outcome
-from manager.reconcile.actions.removing import orphan, release, remove
+from manager.reconcile.actions.removing import insisting, orphan, release, remove
 from manager.reconcile.applying.ssa import (
     actor_for,
     resource_for,
@@ -103,6 +103,8 @@ async def _act(options: ExecuteOptions, owner: Owner, decision: Decision) -> Out
     except Stale as problem:
         if problem.reason == Reason.VERSION_GONE:
             await _renew_entries(options, owner, decision)
+        elif (again := await insisting(options, owner, decision)) is not None:
+            return await _act(options, owner, again)
         raise
     return await _prune_other_version(options, owner, decision)
 

@@ -26,7 +26,7 @@ from policy.plan.writing.write_options import (
     without_former_controller,
 )
 from policy.ssa.agreement import as_stored, without_managers
-from policy.ssa.entries import entries_of, pinned, replacing
+from policy.ssa.entries import entries_of, pinned, replacing, unpinned
 from policy.ssa.merge_lists import Lists, lists_in
 from policy.ssa.origin import unguarded
 from policy.ssa.ownership import Live, field_manager, observe, pointer, without_finalizer
@@ -134,14 +134,22 @@ def _require_same_object(decision: Decision, found: Manifest | None) -> Manifest
 
 def check_unchanged(decision: Decision, found: Manifest) -> None:
     """Raise Stale unless this is the version of the object on which the decision was made."""
-    if decision.item.live is None or found["metadata"]["resourceVersion"] != decision.item.live.version:
+    live = decision.item.live
+    if live is None or (found["metadata"]["resourceVersion"] != live.version and not decision.insists):
         raise Stale(f"{decision.key} changed after it was planned")
+
+
+def version_for(decision: Decision) -> str:
+    """The resourceVersion to which a removal is bound, or "" for none."""
+    return "" if decision.insists or decision.item.live is None else decision.item.live.version
 
 
 async def patch(cluster: Cluster, owner: Owner, decision: Decision, operations: list[Manifest]) -> Decision | None:
     """Send a JSON patch, and return the decision for the patched object. Without operations, return None."""
     if not operations:
         return None
+    if decision.insists and decision.item.live is not None:
+        operations = unpinned(operations, decision.item.live.uid)
     key = decision.key
     actor = actor_for(owner, decision)
     proof = proof_for(owner)

@@ -5,18 +5,21 @@ from dataclasses import replace
 from apis.meta import Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
-from policy.plan.decision import Decision, Item, Owner
+from policy.kube.contents import has_data
+from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.messages.failures import some
-from policy.plan.ownership.exceptions import may_have_exceptions, overridable
-from policy.plan.writing.write_options import PreparedApply, records_added_fields
+from policy.plan.ownership.exceptions import can_record, may_have_exceptions, overridable
+from policy.plan.writing.write_options import PreparedApply, has_merged, records_added_fields
 from policy.ssa.baseline_values import (
     Values,
     client_values,
+    differences,
+    guarded_permits,
     is_client,
     owned_fields,
     recorded_values,
     restoring_apply,
-    scaled_value,
+    unowned_values,
     value_at,
     with_record,
     with_restored_owners,
@@ -25,11 +28,11 @@ from policy.ssa.baseline_values import (
 from policy.ssa.entries import entries_of, pinned
 from policy.ssa.field_sets import Fields, fields_of, readable
 from policy.ssa.overriding import changed_fields
-from policy.ssa.ownership import Holding, summarize
+from policy.ssa.ownership import Holding, Live, summarize
 from policy.ssa.payload import Desired
-from policy.ssa.shared_fields import shared_fields, with_shared_fields, without_later_owners
-from policy.ssa.simulate import replacement_patch
+from policy.ssa.shared_fields import ending_fields, shared_fields, with_shared_fields, without_later_owners
 from policy.ssa.transfer import rendered
+from policy.ssa.writers import without_marks
 
 
 def concerns_exception(decision: Decision, owner: Owner) -> bool:
@@ -37,7 +40,13 @@ def concerns_exception(decision: Decision, owner: Owner) -> bool:
     if not owner.temporary:
         return bool(decision.item.overrides)
     live = decision.item.live
-    return decision.forces and not owner.local and live is not None and may_have_exceptions(decision.key, live)
+    if live is None or not can_record(decision.key):
+        return False
+    return records_added_fields(decision, owner) or _overrides_parent(decision, owner, live)
+
+
+def _overrides_parent(decision: Decision, owner: Owner, live: Live) -> bool:
+    return decision.forces and not owner.local and may_have_exceptions(decision.key, live)
 
 
 def with_exception(writing: PreparedApply, owner: Owner, found: Manifest) -> PreparedApply:
@@ -48,6 +57,8 @@ def with_exception(writing: PreparedApply, owner: Owner, found: Manifest) -> Pre
         values = _replaced_values(item, item.desired, owner, found)
         if item.live is None or item.live.held_by(owner.manager) is None:
             _check_alone(item, found, frozenset(field for _, field in values))
+        if not values and not _overrides_parent(writing.decision, owner, summarize(found)):
+            return writing
         return replace(writing, body=with_record(writing.body, owner.parent, values))
 
     values = _yielded_values(item, item.desired, owner, found)
@@ -66,14 +77,17 @@ def _replaced_values(item: Item, desired: Desired, owner: Owner, found: Manifest
     """The earlier values of a permit's fields. Those that are overridden already are only in the records."""
     live = summarize(found)
     parents = overridable(item.key, live)
-    permits = (*(override.hold for override in item.overrides), live.held_by(owner.manager))
+    permits = sorted(guarded_permits(found, live), key=lambda hold: hold.manager == owner.manager)
     fields = fields_of(*entries_of(found))
-    values = recorded_values(found, (*filter(None, permits), *parents), rendered(fields, desired.manifest))
+    values = recorded_values(found, (*permits, *parents), rendered(fields, desired.manifest))
     changed = changed_fields(found, desired, fields)
     for parent in parents:
         values |= {(parent.parent, field): value_at(found, field) for field in changed & owned_fields(found, [parent])}
-    values |= client_values(found, changed - owned_fields(found, live.holdings))
-    return values | scaled_value(found, desired.manifest)
+
+    # A client that has written a field during the permit replaces the earlier clients.
+    newer = client_values(found, changed - owned_fields(found, (*permits, *parents))) | unowned_values(found, desired.manifest)
+    rewritten = {field for _, field in newer}
+    return {key: value for key, value in values.items() if not (is_client(key[0]) and key[1] in rewritten)} | newer
 
 
 def _check_alone(item: Item, found: Manifest, fields: Fields) -> None:
@@ -92,7 +106,7 @@ def _yielded_values(item: Item, desired: Desired, owner: Owner, found: Manifest)
     return {(owner.parent, field): value_at(desired.manifest, field) for field in taken | differing}
 
 
-def restoration(item: Item, owner: Owner, found: Manifest, parent: str) -> Manifest | None:
+def restoration(item: Item, owner: Owner, found: Manifest, parent: str, version: str) -> Manifest | None:
     """The apply with which a permit returns its fields to the field manager `parent`. A follow-up keeps its own."""
     live = summarize(found)
     mine, theirs = live.held_by(owner.manager), live.held_by(parent)
@@ -100,7 +114,7 @@ def restoration(item: Item, owner: Owner, found: Manifest, parent: str) -> Manif
         return None
     recorded = recorded_values(found, (mine, theirs), _ending_fields(item, found, mine))
     values = {field: value for (uid, field), value in recorded.items() if uid == theirs.parent and value is not None}
-    return restoring_apply(found, theirs, values) if values else None
+    return restoring_apply(found, theirs, values, version) if values else None
 
 
 def restoring_patch(item: Item, found: Manifest, mine: Holding) -> list[Manifest]:
@@ -110,7 +124,7 @@ def restoring_patch(item: Item, found: Manifest, mine: Holding) -> list[Manifest
     if parents:
         recorded = {(writer, field): value for (writer, field), value in recorded.items() if is_client(writer)}
     restored = with_values(found, {field: value for (_, field), value in recorded.items() if value is not None})
-    return pinned(found, replacement_patch(found, restored))
+    return pinned(found, differences(found, restored))
 
 
 def _ending_fields(item: Item, found: Manifest, mine: Holding) -> Fields:
@@ -130,10 +144,29 @@ def with_earlier_owners(writing: PreparedApply, owner: Owner, found: Manifest) -
 def before_end(item: Item, owner: Owner, found: Manifest) -> Manifest:
     """The object with the managedFields from which a permit's release removes all that it has added."""
     mine = summarize(found).held_by(owner.manager)
-    if mine is None or owner.local:
+    if mine is None:
         return found
     found = with_restored_owners(found, mine)
     return without_later_owners(found, mine, item.held) if _is_guarded(item, owner) else found
+
+
+def may_insist(decision: Decision, owner: Owner) -> bool:
+    """Whether the end of a permit may ignore other clients' writes. Data and merged lists would be at risk."""
+    if not owner.temporary or decision.insists or decision.reason == Reason.RESTORED:
+        return False
+    if decision.verb == Verb.REMOVE:
+        return not has_data(decision.item.record)
+    return decision.verb == Verb.RELEASE and not has_merged(decision)
+
+
+def removals_before_end(item: Item, owner: Owner, found: Manifest) -> list[Manifest]:
+    """The patch that removes what a permit has added to a protected target. A user could apply it before the release."""
+    mine = summarize(found).held_by(owner.manager)
+    if mine is None or not _is_guarded(item, owner):
+        return []
+    ending = without_marks(ending_fields(with_restored_owners(found, mine), mine, item.held))
+    removable = (field for field in ending if field[-1].startswith("k:") or not isinstance(value_at(found, field), dict))
+    return differences(found, with_values(found, dict.fromkeys(sorted(removable))))
 
 
 def _is_guarded(item: Item, owner: Owner) -> bool:

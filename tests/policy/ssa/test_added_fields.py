@@ -6,6 +6,7 @@ import pytest
 
 from apis.meta import ADDED_PREFIX, MANAGED, PARENT_PREFIX, Manifest
 from policy.ssa.added_fields import MAX_BYTES, removal_patch, with_added_fields
+from policy.ssa.baseline_values import with_record
 from policy.ssa.ownership import pointer
 from policy.ssa.payload import payload
 from tests.support.build import want
@@ -61,6 +62,11 @@ def owned(found: Manifest, fields: Manifest, *managers: str) -> Manifest:
 def test_only_the_added_fields_are_removed(found: Manifest, removed: list[str] | None) -> None:
     patch = removal_patch(found, "p")
     assert (patch and [step["path"] for step in patch if not step["path"].startswith("/metadata/")]) == removed
+
+
+def test_a_replaced_value_returns_after_a_restore() -> None:
+    found = with_record(adopted(A, {"data": {"a": "2"}}), "p", {("Update/helm", ("f:data", "f:a")): "1"})
+    assert {"op": "add", "path": "/data/a", "value": "1"} in (removal_patch(found, "p") or ())
 
 
 def test_the_record_has_no_values() -> None:

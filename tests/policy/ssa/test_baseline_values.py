@@ -2,14 +2,17 @@
 
 import pytest
 
-from apis.meta import OVERRIDDEN_PREFIX
+from apis.meta import OVERRIDDEN_PREFIX, TARGET_PREFIX, Ref
 from policy.ssa.baseline_values import recorded_values, restoring_apply, with_record, with_values
 from policy.ssa.field_sets import as_tree
 from policy.ssa.ownership import Holding
+from policy.ssa.payload import annotated
 
 WEB = ("f:spec", "f:containers", 'k:{"name":"web"}')
 IMAGE = (*WEB, "f:image")
-PARENT, PERMIT = (Holding(f"copyhold.dev/kind/{uid}", "created", "", has_baseline=True) for uid in ("parent", "permit"))
+PARENT, PERMIT = (
+    Holding(f"copyhold.dev/kind/{uid}", "created", "", protects=True, has_baseline=True) for uid in ("parent", "permit")
+)
 
 
 def pod(**web):
@@ -27,8 +30,21 @@ def test_only_an_existing_field_is_replaced_or_removed(values, expected):
     assert original == pod(image="1")
 
 
+def protected(found, *holdings):
+    ref = Ref.of(found)
+    for hold in holdings:
+        found = annotated(found, f"{TARGET_PREFIX}{hold.parent}", f"{ref.kind}.{ref.group}/{ref.name}")
+    return found
+
+
+@pytest.mark.parametrize("named", [None, "Pod./other"])
+def test_a_record_that_admission_does_not_guard_is_ignored(named):
+    found = with_record(pod(), "parent", {("parent", IMAGE): "forged"})
+    assert recorded_values(annotated(found, f"{TARGET_PREFIX}parent", named), [PARENT], {IMAGE}) == {}
+
+
 def test_the_later_record_wins_and_only_for_the_requested_fields():
-    found = with_record(pod(), "permit", {("parent", IMAGE): "1", ("parent", WEB): {}})
+    found = with_record(protected(pod(), PARENT, PERMIT), "permit", {("parent", IMAGE): "1", ("parent", WEB): {}})
     found = with_record(found, "parent", {("parent", IMAGE): None})
     assert recorded_values(found, [PERMIT], {IMAGE}) == {("parent", IMAGE): "1"}
     assert recorded_values(found, [PERMIT, PARENT], {IMAGE}) == {("parent", IMAGE): None}
@@ -36,7 +52,7 @@ def test_the_later_record_wins_and_only_for_the_requested_fields():
 
 @pytest.mark.parametrize("text", ["", "1", "[1]", '[["a", [[]], 1]]', '[["a"]]'])
 def test_a_damaged_record_has_no_values(text):
-    assert recorded_values({"metadata": {"annotations": {f"{OVERRIDDEN_PREFIX}permit": text}}}, [PERMIT], {IMAGE}) == {}
+    assert recorded_values(annotated(protected(pod(), PERMIT), f"{OVERRIDDEN_PREFIX}permit", text), [PERMIT], {IMAGE}) == {}
 
 
 def test_a_restoring_apply_has_only_the_fields_of_the_parent():
@@ -44,6 +60,6 @@ def test_a_restoring_apply_has_only_the_fields_of_the_parent():
     found = pod(image="2", args=["added"])
     entry = {"manager": PARENT.manager, "operation": "Apply", "fieldsV1": fields}
     found["metadata"] |= {"uid": "u", "resourceVersion": "7", "labels": {"own": "1", "other": "1"}, "managedFields": [entry]}
-    body = restoring_apply(found, PARENT, {IMAGE: "1"})
+    body = restoring_apply(found, PARENT, {IMAGE: "1"}, "7")
     assert body["spec"] == {"containers": [{"name": "web", "image": "1"}]}
     assert body["metadata"] == {"name": "p", "uid": "u", "resourceVersion": "7", "labels": {"own": "1"}}

@@ -6,7 +6,7 @@ from apis.meta import ADDED_PREFIX
 from policy.ssa.baseline_values import client_values, with_record, with_restored_owners
 from policy.ssa.field_sets import as_tree, fields_of, named
 from policy.ssa.shared_fields import without_later_owners
-from tests.policy.ssa.test_baseline_values import PERMIT
+from tests.policy.ssa.test_baseline_values import PERMIT, protected
 
 REPLICAS, PAUSED = named(".spec.replicas"), named(".spec.paused")
 
@@ -16,7 +16,8 @@ def entry(manager, operation, fields, **more):
 
 
 def deployment(*entries, **metadata):
-    return {"apiVersion": "apps/v1", "metadata": {"managedFields": list(entries), **metadata}, "spec": {"replicas": 3}}
+    found = {"apiVersion": "apps/v1", "metadata": {"managedFields": list(entries), **metadata}, "spec": {"replicas": 3}}
+    return protected(found, PERMIT)
 
 
 def owners(found):

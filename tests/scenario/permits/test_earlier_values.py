@@ -1,0 +1,191 @@
+"""A permit puts back the values of any client, and no client prolongs it."""
+
+from itertools import count
+
+import pytest
+
+from apis.meta import OVERRIDDEN_PREFIX
+from policy.permits.exceptions import lost_values
+from policy.ssa.origin import PERMIT_MANAGER
+from policy.ssa.ownership import entry_of
+from tests.scenario.permits.actions import expire, given, pass_time
+from tests.scenario.permits.test_exceptions import FORCED, Baseline, quota
+from tests.scenario.permits.test_follow_up_targets import TERMS, ends, overlap
+from tests.support.api import eventually, ref
+from tests.support.faults import Faulty
+from tests.support.permits import role_binding
+from tests.support.rbac import allowed
+from tests.support.stage import config_map, group
+
+ENFORCE = "pod-security.kubernetes.io/enforce"
+
+
+def offer(permits, *targets, local=False, **policy):
+    make = permits.template if local else permits.global_template
+    return make("offer", group(*targets, policy=FORCED | policy), **TERMS)
+
+
+def limits(permits):
+    return permits.stage.read(quota(permits.home))["spec"]["hard"]
+
+
+@pytest.mark.essential
+def test_a_label_of_kubectl_returns(permits):
+    stage = permits.stage
+    space = ref("v1", "Namespace", permits.home)
+    stage.api.merge_patch(space, {"metadata": {"labels": {ENFORCE: "restricted"}}}).expect(200)
+    stage.manager(permits=True)
+    permit = given(permits, offer(permits, space | {"metadata": {"name": permits.home, "labels": {ENFORCE: "privileged"}}}))
+    assert stage.read(space)["metadata"]["labels"][ENFORCE] == "privileged"
+    expire(permits, permit)
+    assert stage.read(space)["metadata"]["labels"][ENFORCE] == "restricted"
+    assert OVERRIDDEN_PREFIX not in str(stage.read(space))
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+@pytest.mark.parametrize("local", [False, True], ids=["global", "local"])
+def test_a_value_returns_to_helm_after_a_follow_up(permits, local):
+    stage = permits.stage
+    stage.api.apply(quota(permits.home, pods="10", services="3"), manager="helm").expect(201)
+    manager = stage.manager(permits=True)
+    template = offer(permits, quota(pods="50", secrets="7"), local=local)
+    first = given(permits, template)
+    assert "already overridden" in permits.asked(template, "Failed")["status"]["failure"]["message"]
+    second = overlap(permits, manager, template, first)
+    pass_time(manager, minutes=5)
+    ends(permits, first)
+    assert limits(permits) == {"pods": "50", "services": "3", "secrets": "7"}
+    expire(permits, second)
+    assert limits(permits) == {"pods": "10", "services": "3"}
+    stage.api.apply(quota(permits.home, pods="11"), manager="helm").expect(200)
+    assert limits(permits) == {"pods": "11"}
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+@pytest.mark.parametrize("force", [False, True])
+def test_a_value_without_an_owner_returns(permits, force):
+    stage = permits.stage
+    stage.create(config_map("settings", {"level": "info", "other": "1"}, permits.home))
+    settings = config_map("settings", None, permits.home)
+    only_other = [
+        {
+            "manager": "a",
+            "operation": "Update",
+            "apiVersion": "v1",
+            "fieldsType": "FieldsV1",
+            "fieldsV1": {"f:data": {"f:other": {}}},
+        }
+    ]
+    stage.api.merge_patch(settings, {"metadata": {"managedFields": only_other}}).expect(200)
+    stage.manager(permits=True)
+    expire(permits, given(permits, offer(permits, config_map("settings", {"level": "debug"}), force=force)))
+    assert stage.read(settings)["data"] == {"level": "info", "other": "1"}
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_the_last_value_of_a_client_returns_and_no_user_can_edit_the_record(permits):
+    stage = permits.stage
+    stage.api.apply(quota(permits.home, pods="10"), manager="helm").expect(201)
+    stage.grant_user("mallory", [{"apiGroups": [""], "resources": ["resourcequotas"], "verbs": ["patch"]}], permits.home)
+    stage.manager(permits=True, patience=0)
+    permit = given(permits, offer(permits, quota(pods="50"), protect=False))
+    forged = {"metadata": {"annotations": {OVERRIDDEN_PREFIX + permit["metadata"]["uid"]: "[]"}}}
+    stage.api.as_user("mallory").merge_patch(quota(permits.home), forged).expect(403)
+    stage.api.apply(quota(permits.home, pods="4"), manager="a-later-client", force=True).expect(200)
+    eventually(lambda: limits(permits) == {"pods": "50"})
+    expire(permits, permit)
+    assert limits(permits) == {"pods": "4"}
+
+
+@pytest.mark.e2e
+def test_the_preview_says_that_the_value_of_a_secret_does_not_return(permits):
+    secret = ref("v1", "Secret", "db", permits.home)
+    permits.stage.create(secret | {"stringData": {"user": "first"}})
+    permits.stage.manager(permits=True)
+    (row,) = permits.asked(offer(permits, secret | {"data": {"user": "c2Vjb25k"}}))["status"]["preview"]
+    assert lost_values(row) == [".data.user does not get its present value back at the end"]
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_a_client_that_writes_before_each_request_prolongs_nothing(permits):
+    stage, numbers, busy = permits.stage, count(), []
+    granted = role_binding("granted", permits.home, "view", "alice")
+
+    def disturb(call):
+        """The client changes a finalizer of the quota, applies the permit's added limit, and touches the binding."""
+        if busy and call.resource.plural == "resourcequotas":
+            finalizers = {"metadata": {"finalizers": [f"example.com/n{next(numbers)}"]}}
+            stage.api.merge_patch(quota(permits.home), finalizers).expect(200)
+            if "services" in limits(permits):
+                stage.api.apply(quota(permits.home, services="9"), manager="tenant").expect(200)
+        if busy and call.resource.plural == "rolebindings":
+            stage.api.merge_patch(granted, {"metadata": {"finalizers": [f"example.com/n{next(numbers)}"]}})
+            stage.api.merge_patch(granted, {"metadata": {"finalizers": None}})
+
+    manager = stage.stopped_manager(permits=True, patience=0)
+    manager.wrap = lambda cluster: Faulty(cluster, disturb)
+    it = Baseline(permits, stage.stack.enter_context(manager))
+    groups = group(quota(pods="50", services="9"), policy=FORCED), group(granted)
+    permit = given(permits, permits.global_template("both", *groups, **TERMS))
+    busy.append(True)
+    expire(permits, permit)
+    busy.clear()
+    it.has(pods="10")
+    stage.api.get(granted).expect(404)
+    stage.api.merge_patch(it.quota, {"metadata": {"finalizers": None}}).expect(200)
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_an_exception_without_protection_keeps_that_of_the_parents_field(permits):
+    it = Baseline(permits, protection="Fields")
+    permit = given(permits, offer(permits, quota(pods="50"), protect=False))
+    it.stage.api.merge_patch(it.quota, {"spec": {"hard": {"pods": "999"}}}).expect(403)
+    it.stage.api.merge_patch(it.quota, {"spec": {"hard": {"secrets": "5"}}}).expect(200)
+    expire(permits, permit)
+    it.has(pods="10", secrets="5")
+
+
+@pytest.mark.essential
+def test_no_user_can_make_an_object_with_protected_fields_immutable(permits):
+    it = Baseline(permits, protection="Fields")
+    it.render(config_map("settings", {"level": "info"}))
+    settings = it.stage.there(config_map("settings", None, permits.home))
+    assert "could not update an immutable object" in it.stage.api.merge_patch(settings, {"immutable": True}).expect(403).message
+
+
+@pytest.mark.e2e
+def test_a_loss_of_managed_fields_does_not_make_the_permits_values_the_earlier_ones(permits):
+    stage = permits.stage
+    stage.api.apply(quota(permits.home, pods="10"), manager="helm").expect(201)
+    stage.manager(permits=True, patience=0)
+    permit = given(permits, offer(permits, quota(pods="50", secrets="7"), protect=False))
+    stage.api.merge_patch(quota(permits.home), {"metadata": {"managedFields": [{}]}}).expect(200)
+    stage.becomes(
+        quota(permits.home), lambda live: "f:secrets" in str(entry_of(live, f"{PERMIT_MANAGER}{permit['metadata']['uid']}"))
+    )
+    expire(permits, permit)
+    assert limits(permits) == {"pods": "10"}
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_the_parent_takes_its_field_back_if_the_runner_has_lost_its_role(permits):
+    stage = permits.stage
+    it = Baseline(permits)
+    runner = stage.service_account("weak")
+    stage.grant(runner, [{"apiGroups": [""], "resources": ["resourcequotas"], "verbs": ["get", "create", "patch"]}])
+    binding = stage.made[-1]
+    account = {"name": runner.name, "namespace": runner.namespace}
+    permit = given(
+        permits, permits.global_template("weak", group(quota(pods="50"), policy=FORCED), impersonation=account, **TERMS)
+    )
+    it.reports("Overridden")
+    stage.delete(binding)
+    eventually(lambda: not allowed(stage.api, runner.user, verb="patch", resource="resourcequotas", namespace=permits.home))
+    permits.patch(permit, phase="Expired").expect(200)
+    it.has(pods="10")
