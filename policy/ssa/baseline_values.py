@@ -17,7 +17,7 @@ from apis.meta import OVERRIDDEN_PREFIX, TARGET_PREFIX, Manifest, Ref, text_at
 from policy.ssa.entries import PATCHER, entries_of, field_set, granted, is_own, part_of, revoked
 from policy.ssa.field_sets import Field, Fields, as_tree, fields_of, with_ancestors
 from policy.ssa.ownership import Holding, Live, entry_of, extract, pointer
-from policy.ssa.payload import annotated, identity_only
+from policy.ssa.payload import annotated, identity_only, itself
 from policy.ssa.permit_marks import permit_marks
 from policy.ssa.transfer import rendered
 
@@ -44,18 +44,21 @@ def client_values(found: Manifest, fields: Fields) -> Values:
 
 def unowned_values(found: Manifest, manifest: Manifest) -> Values:
     """The values that a manifest takes from no owner, such as defaults. `scale` records no owner for a default either."""
-    owned = fields_of(*entries_of(found))
-    containers = with_ancestors(owned)
-    wanted = {name: value for name, value in manifest.items() if name not in ("apiVersion", "kind", "status")}
-    wanted["metadata"] = {place: manifest["metadata"].get(place) or {} for place in ("labels", "annotations")}
-    unowned = rendered(frozenset(_leaves(wanted)) - containers, found)
+    containers = with_ancestors(fields_of(*entries_of(found)))
+    unowned = rendered(leaves(manifest) - containers, found)
     if _guarded_uids(found):  # after a loss of managedFields, an equal value can be that of a permit
         unowned = frozenset(field for field in unowned if value_at(found, field) != value_at(manifest, field))
     return {(_NO_OWNER, field): value_at(found, field) for field in unowned}
 
 
+def leaves(manifest: Manifest) -> Fields:
+    """The paths of the values, labels and annotations of a manifest. A list is one value."""
+    content = {name: value for name, value in manifest.items() if name not in ("apiVersion", "kind", "status")}
+    content["metadata"] = {place: manifest["metadata"].get(place) or {} for place in ("labels", "annotations")}
+    return frozenset(_leaves(content))
+
+
 def _leaves(content: Manifest, parent: Field = ()) -> Iterator[Field]:
-    """The path of each value in these maps. A list is one value."""
     for key, value in content.items():
         if isinstance(value, dict):
             yield from _leaves(value, (*parent, f"f:{key}"))
@@ -113,9 +116,7 @@ def recorded_values(found: Manifest, holdings: Iterable[Holding], fields: Fields
 
 def _is_protected_by(found: Manifest, hold: Holding) -> bool:
     """Admission ignores a target annotation that names another object, so a user can forge that one."""
-    ref = Ref.of(found)
-    named = text_at(found, "metadata", "annotations", f"{TARGET_PREFIX}{hold.parent}")
-    return hold.protects and named == f"{ref.kind}.{ref.group}/{ref.name}"
+    return hold.protects and text_at(found, "metadata", "annotations", f"{TARGET_PREFIX}{hold.parent}") == itself(Ref.of(found))
 
 
 def permit_values(found: Manifest, uid: str) -> dict[Field, Any]:

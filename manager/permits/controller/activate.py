@@ -39,6 +39,7 @@ from policy.permits.snapshot import Snapshot
 from policy.permits.terms import objection, start_objection
 from policy.permits.transition import Transition
 from policy.plan.order import Plan
+from policy.plan.ownership.exceptions import overridden_keys
 
 TRANSIENT = frozenset(
     {Reason.UNAVAILABLE, Reason.STALE, Reason.NAMESPACE_MISSING, Reason.PROGRESSING, Reason.WAITING, Reason.TERMINATING}
@@ -171,7 +172,9 @@ async def _apply(
 async def _apply_targets(
     ctx: ReconcileContext, state: ParentState, hooks: partial[ApplyHooks], intent: Intent, only: frozenset[Key] | None
 ) -> tuple[Problem | None, Result]:
-    proposal = await plan_targets(ctx, state, only, intent=intent)
+    # A target without a record would count as absent, and an exception does not create it.
+    unrecorded = frozenset(overridden_keys(state.parent)).difference(state.records)
+    proposal = await plan_targets(ctx, state, only, intent=intent, fresh=unrecorded)
     if proposal.problems:
         return proposal.problems[0].problem, Result()
 

@@ -75,11 +75,16 @@ class ApplyHooks:
 
 
 async def plan_targets(
-    ctx: ReconcileContext, state: ParentState, stale: frozenset[Key] | None = None, *, intent: Intent | None = None
+    ctx: ReconcileContext,
+    state: ParentState,
+    stale: frozenset[Key] | None = None,
+    *,
+    intent: Intent | None = None,
+    fresh: frozenset[Key] = frozenset(),
 ) -> Proposal:
-    """Plan the whole parent at once. With `stale`, read only these targets again and plan only them."""
+    """Plan the whole parent at once, and read the `fresh` targets. With `stale`, read only these again and plan only them."""
     parent = state.parent
-    request = PlanRequest(ctx.clock.now(), fresh=stale or frozenset(), only=stale)
+    request = PlanRequest(ctx.clock.now(), fresh=stale or fresh, only=stale)
     return await plan_units(ctx.scheduler.plan_context(parent), parent, intent or parent.intent(), state.records, request, {})
 
 

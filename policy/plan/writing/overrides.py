@@ -16,6 +16,7 @@ from policy.ssa.baseline_values import (
     differences,
     guarded_permits,
     is_client,
+    leaves,
     owned_fields,
     recorded_values,
     restoring_apply,
@@ -79,7 +80,7 @@ def _replaced_values(item: Item, desired: Desired, owner: Owner, found: Manifest
     parents = overridable(item.key, live)
     permits = sorted(guarded_permits(found, live), key=lambda hold: hold.manager == owner.manager)
     fields = fields_of(*entries_of(found))
-    values = recorded_values(found, (*permits, *parents), rendered(fields, desired.manifest))
+    values = recorded_values(found, (*permits, *parents), rendered(fields, desired.manifest) | leaves(desired.manifest))
     changed = changed_fields(found, desired, fields)
     for parent in parents:
         values |= {(parent.parent, field): value_at(found, field) for field in changed & owned_fields(found, [parent])}
