@@ -189,3 +189,14 @@ def test_the_parent_takes_its_field_back_if_the_runner_has_lost_its_role(permits
     eventually(lambda: not allowed(stage.api, runner.user, verb="patch", resource="resourcequotas", namespace=permits.home))
     permits.patch(permit, phase="Expired").expect(200)
     it.has(pods="10")
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_the_values_of_an_object_without_managed_fields_return(permits):
+    stage = permits.stage
+    stage.create(quota(permits.home, pods="10"))
+    stage.api.merge_patch(quota(permits.home), {"metadata": {"managedFields": [{}]}}).expect(200)
+    stage.manager(permits=True)
+    expire(permits, given(permits, offer(permits, quota(pods="50", secrets="7"))))
+    assert limits(permits) == {"pods": "10"}
