@@ -91,7 +91,7 @@ def test_controller_repairs_its_webhook_configuration_at_startup(place: Place) -
     place.end()
     configuration = ref(ADMISSION, "ValidatingWebhookConfiguration", "copyhold-policies")
     before = place.api.get(configuration).expect(200).body["webhooks"]
-    assert len(before) == 9
+    assert len(before) == 10
     weakened: list[Manifest] = [hook | {"failurePolicy": "Ignore"} for hook in before[1:]]
     place.api.merge_patch(configuration, {"webhooks": weakened}).expect(200)
     place.replica(*SERVING).ready()
