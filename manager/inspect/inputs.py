@@ -6,7 +6,7 @@ from dataclasses import replace
 from apis.copyhold.common import KIN
 from apis.intent import Family
 from apis.kind import EVERY, Kind, Parent, find, kinds
-from apis.meta import GROUP, Ref, text_at
+from apis.meta import ACCOUNTS_NAMESPACE, GROUP, Ref, text_at
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.suggest import closest, correction, did_you_mean, did_you_mean_kind
@@ -81,7 +81,8 @@ def offline_notes(found: Sequence[Found]) -> Iterator[str]:
     accounts = {f"{ref.namespace}/{ref.name}" for ref in refs if ref.kind == "ServiceAccount"}
     for item, kind in copyhold_objects(found):
         name = text_at(item.manifest, "spec", "serviceAccount", "name")
-        namespace = text_at(item.manifest, "spec", "serviceAccount", "namespace") or Ref.of(item.manifest).namespace
+        home = Ref.of(item.manifest).namespace if kind.namespaced else ACCOUNTS_NAMESPACE
+        namespace = text_at(item.manifest, "spec", "serviceAccount", "namespace") or home
         if name and (named := f"{namespace}/{name}") not in accounts and (hint := did_you_mean(named, accounts)):
             yield f"{item.where}: {kind.title(item.manifest)}: the ServiceAccount {named} does not exist in the files: {hint}"
     if not any(ref.kind == "Namespace" for ref in refs):

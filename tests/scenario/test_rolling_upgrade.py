@@ -14,7 +14,7 @@ pytestmark = pytest.mark.soak
 
 OUTDATED = ["9dc2ae4", "7e1067e", "8806eb9"]
 """Releases 0.1.0 to 0.3.0, which replace generated passwords when they gain a shard."""
-LATER = ["5d52c2d6"]
+LATER = ["5d52c2d6", "e447070a"]
 
 
 @pytest.fixture
