@@ -93,10 +93,10 @@ MISTAKES = (
         "spec.dependsOn[1]",
     ),
     Mistake(
-        "a ServiceAccount without namespace",
-        gtr(serviceAccount={"name": "x"}),
+        "a ServiceAccount with an empty namespace",
+        gtr(serviceAccount={"name": "x", "namespace": ""}),
         "spec.serviceAccount.namespace",
-        "required: add it",
+        "must match",
     ),
     Mistake(
         "a ServiceAccount without name", gtr(serviceAccount={"namespace": "x"}), "spec.serviceAccount.name", "required: add it"

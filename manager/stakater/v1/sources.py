@@ -1,6 +1,6 @@
 """Reads and watches the Secrets and ConfigMaps that a v1 Template refers to, once per reconcile and as the ServiceAccount."""
 
-from apis.meta import Manifest
+from apis.meta import ACCOUNTS_NAMESPACE, Manifest
 from apis.problems import Blocked, Problem
 from apis.reasons import Reason
 from apis.values import value_class
@@ -19,7 +19,8 @@ class SourceObjects:
         """Read and watch an object. A change triggers a reconcile of `unit`, or of all units if it is "". Raises Problem."""
         title = f"{kind} {namespace}/{name}"
         if namespace in self.reserved:
-            message = f"{title} is in a namespace of the controller, which Templates cannot read: move it to another namespace"
+            place = "a reserved namespace" if namespace == ACCOUNTS_NAMESPACE else "the controller's namespace"
+            message = f"{title} is in {place}, which Templates cannot read: move it to another namespace"
             raise Blocked(Reason.REFUSED, message)
         try:
             resource = await self.inputs.reader.resource("v1", kind)
