@@ -350,7 +350,8 @@ def _literal_problems(group: Tree) -> Iterator[Invalid]:
 
 
 def _template_problems(group: Tree) -> list[Invalid]:
-    root, names = group["path"], Names(group["indexes"], group.get("params"), group.get("hasItem", False))
+    root = group["path"]
+    names = Names(group["indexes"], group.get("params"), group.get("hasItem", False), group.get("hasOnlyParams", False))
     in_query = Names((), names.params, names.has_item)  # a query cannot read the context
     problems: list[Invalid] = []
     trees = [(target, f"{root}.targets[{index}]") for index, target in enumerate(group["targets"])]
@@ -364,6 +365,9 @@ def _template_problems(group: Tree) -> list[Invalid]:
             problems.append(invalid(f"{root}.template", failure))
     in_queries = [leaf for place, source in group["queries"] for leaf in leaves(compile_tree(source, place, problems, in_query))]
     problems += _name_problems(used, names, clocked=group["clocked"])
+    if names.params is not None:
+        always = (each for each in used if not each[0].startswith(f"{root}.additionalMetadata."))
+        problems += [invalid(place, failure) for place, template in always for failure in jinja.permit_failures(template, names)]
     problems += _name_problems([(leaf.place, leaf.template) for leaf in in_queries], in_query, clocked=False)
     return problems
 

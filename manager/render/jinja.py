@@ -465,6 +465,15 @@ def unknown_variables(source: str, names: frozenset[str], known: Names) -> list[
     return [Failed(message, line) for message, line in messages]
 
 
+def permit_failures(template: CompiledTemplate, known: Names) -> list[Failed]:
+    """The failures that a template has for every permit, because it prints a value that no permit has."""
+    read = template.names & {"request", "params", "tenant"}
+    printed = unknown_names.always_printed(VALUES.parse(template.source)) if read else ()
+    chains = (each for each in printed if each.steps[0] in read)
+    messages = dict.fromkeys((unknown_names.absent_in_permits(each.steps, known), each.line) for each in chains)
+    return [Failed(message, line) for message, line in messages if message]
+
+
 def first_clock_name(names: frozenset[str]) -> str:
     """Return the first of the names that is available only in groups with a condition, or ""."""
     return min(names & CLOCKED, default="")

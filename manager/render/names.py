@@ -4,6 +4,9 @@ from collections.abc import Sequence
 
 from apis.values import value_class
 
+REQUEST_FIELDS = ("name", "namespace", "username", "groups", "timestamp", "reason")
+"""The fields of the variable `request`."""
+
 
 @value_class
 class Names:
@@ -12,6 +15,7 @@ class Names:
     indexes: Sequence[str] = ()
     params: Sequence[str] | None = None
     has_item: bool = False
+    has_only_params: bool = False  # the schema allows no other parameters
 
     @property
     def variables(self) -> list[str]:

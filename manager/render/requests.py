@@ -96,7 +96,8 @@ def group_to_check(index: int, group: Group) -> Manifest:
         if query.where
     ]
     shared = group.shared if isinstance(group, PermitGroup) else NO_NAMES
-    names = {"indexes": [*(query.index for query in group.context), *shared.indexes], "params": shared.params}
+    names: Manifest = {"indexes": [*(query.index for query in group.context), *shared.indexes], "params": shared.params}
+    names["hasOnlyParams"] = shared.has_only_params
     expressions = {"condition": group.policy.condition, "readyExpr": group.policy.ready_expr}
     gotemplate = group.template if group.engine is Engine.GOTEMPLATE else ""
     queries = {"queries": texts, "filters": filters, "hasItem": group.for_each is not None}

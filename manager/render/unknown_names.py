@@ -4,7 +4,7 @@ A message quotes only the template's own text, and keys of objects that are know
 """
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from jinja2 import nodes
@@ -13,7 +13,7 @@ from apis.suggest import closest, did_you_mean
 from apis.values import value_class
 from manager.render import gosyntax
 from manager.render.functions import CLOCKED, FILTERS, GLOBALS
-from manager.render.names import Names, field
+from manager.render.names import REQUEST_FIELDS, Names, field
 
 Step = str | int
 
@@ -34,6 +34,8 @@ _KUBERNETES = frozenset({"apiVersion", "kind", "metadata", "name", "namespace", 
 """Field names that reveal nothing about an object."""
 
 _UNKNOWN = object()
+_STRICT_FILTERS = frozenset({"lower", "upper", "trim", "replace", "tojson"})
+"""Common filters that fail for an undefined value."""
 
 
 @value_class
@@ -58,6 +60,33 @@ def _steps(node: nodes.Node) -> tuple[Step, ...]:
     if isinstance(node, nodes.Getitem) and isinstance(node.arg, nodes.Const) and (before := _steps(node.node)):
         return (*before, node.arg.value)
     return ()
+
+
+def always_printed(tree: nodes.Template) -> Iterator[Access]:
+    """The chains that a template prints outside of any condition, loop or macro, and without a default."""
+    for output in tree.body:
+        for printed in output.nodes if isinstance(output, nodes.Output) else ():
+            node: nodes.Node = printed
+            while isinstance(node, nodes.Filter) and node.name in _STRICT_FILTERS and node.node is not None:
+                node = node.node
+            if steps := _steps(node):
+                yield Access(steps, node.lineno)
+
+
+def absent_in_permits(steps: tuple[Step, ...], names: Names) -> str:
+    """The message for a chain from `request`, `params` or `tenant` that no permit of a template has, or ""."""
+    variable, name = steps[0], steps[1] if len(steps) > 1 else None
+    if variable == "tenant":
+        return "`tenant` is not defined: a permit template has no Tenant, so use `namespace` or `request.namespace`"
+    if not isinstance(name, str) or hasattr(dict, name) or (variable == "params" and not names.has_only_params):
+        return ""
+    known = REQUEST_FIELDS if variable == "request" else names.params or ()
+    if name in known:
+        return ""
+    head = f"`{_format_path(steps[:2])}` is not defined"
+    if meant := closest(name, known) or next((each for each in known if each.startswith(name)), ""):
+        return f"{head}: did you mean `{_format_path((variable, meant))}`?"
+    return f"{head}: " + (f"its fields are {_format_names(known)}" if variable == "request" else "add it to spec.paramSchema")
 
 
 def unknown_variable(name: str, source: str, names: Names) -> str:

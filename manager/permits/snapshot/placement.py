@@ -5,8 +5,7 @@ from dataclasses import replace
 from typing import Any
 
 from apis.intent import Group, Identity, ScopeKind
-from apis.kind import kinds
-from apis.meta import GROUP, Key, Manifest, Ref
+from apis.meta import Key, Manifest, Ref
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.values import value_class
@@ -19,13 +18,13 @@ from manager.reconcile.planning.plan_context import PlanContext
 from manager.render.documents import LAST_APPLIED, Document, Path
 from policy.account import Accounts
 from policy.accounts_namespace import check_outside
+from policy.permits.refused_kinds import is_copyhold_group, why_refused
 from policy.plan.order import distinct
 from policy.plan.placement import KindInfo, Place, check_document, place
 from policy.ssa.masking import is_secret
 from policy.ssa.payload import Desired
 from policy.tenancy import Unit
 
-ADMISSION = "admissionregistration.k8s.io"
 KUBE_SYSTEM = "kube-system"
 
 
@@ -111,11 +110,9 @@ def check_allowed(ref: Ref, accounts: Accounts, identity: Identity, what: str) -
 
 
 def _why_forbidden(ref: Ref, accounts: Accounts, identity: Identity) -> str:
-    if _is_copyhold_group(ref.group):
-        return f"a permit cannot apply objects of {ref.group}"
-    if ref.group == ADMISSION:
-        return "a permit cannot change admission configurations"
-    if ref.kind in (DEFINITION, "APIService") and _is_copyhold_group(ref.name.partition(".")[2]):
+    if why := why_refused(ref.group):
+        return why
+    if ref.kind in (DEFINITION, "APIService") and is_copyhold_group(ref.name.partition(".")[2]):
         return "a permit cannot change Copyhold's CRDs or APIServices"
     namespace = ref.name if (ref.group, ref.kind) == ("", "Namespace") else ref.namespace
     if namespace == accounts.manager_namespace:
@@ -126,10 +123,6 @@ def _why_forbidden(ref: Ref, accounts: Accounts, identity: Identity) -> str:
             f"ServiceAccount {identity.namespace}/{identity.name}"
         )
     return ""
-
-
-def _is_copyhold_group(group: str) -> bool:
-    return group.endswith(f".{GROUP}") or group in {GROUP, *(kind.group for kind in kinds())}
 
 
 # Secrets.

@@ -23,6 +23,7 @@ from manager.render.requests import PermitGroup
 from policy.cel import CelError, regex
 from policy.permits import fail_safe
 from policy.permits.approvals import check_conditions
+from policy.permits.refused_kinds import target_error
 
 KINDS: dict[str, Kind] = {kind.kind: kind for kind in (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)}
 """The kinds of templates, by name."""
@@ -53,6 +54,7 @@ async def judge(template: Manifest, check: Check) -> None:
     spec: PermitTemplateSpec = kind.parse(template).spec
     # Compiling the author's expressions can be slow, so it runs in a thread.
     found = [*await asyncio.to_thread(_spec_errors, spec), *await _render_errors(spec, check)]
+    found += _kind_errors(spec, local=kind.namespaced)
     if found:
         more = [f"and {len(found) - MOST} more"] if len(found) > MOST else []
         said = "; ".join([str(problem) for problem in found[:MOST]] + more)
@@ -89,6 +91,14 @@ def selects(template: Manifest) -> Callable[[Manifest], bool]:
 def _spec_errors(spec: PermitTemplateSpec) -> list[Invalid]:
     checks = (_ambiguous_name_errors, _query_errors, _duration_errors, _schema_errors, _approval_errors, _fail_safe_errors)
     return [problem for check in checks for problem in check(spec)]
+
+
+def _kind_errors(spec: PermitTemplateSpec, *, local: bool) -> Iterator[Invalid]:
+    """Only `targets` is checked, because a `template` may leave out any of its manifests."""
+    for position, group in enumerate(spec.resources):
+        for index, target in enumerate(group.lower(position).targets):
+            if error := target_error(target, local=local):
+                yield _invalid(f"spec.resources[{position}].targets[{index}]: {error}")
 
 
 def _fail_safe_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:
@@ -155,7 +165,9 @@ async def _render_errors(spec: PermitTemplateSpec, check: Check) -> list[Invalid
     """Let the render workers validate the templates, queries and apply conditions."""
     properties = (spec.param_schema or {}).get("properties")
     params = tuple(properties) if isinstance(properties, dict) else ()
-    names = Names(tuple(one.index for one in spec.context.resources) if spec.context else (), params)
+    is_open = not {"x-kubernetes-preserve-unknown-fields", "additionalProperties"}.isdisjoint(spec.param_schema or ())
+    indexes = tuple(one.index for one in spec.context.resources) if spec.context else ()
+    names = Names(indexes, params, has_only_params=not is_open)
     lowered = (group.lower(place) for place, group in enumerate(spec.resources))
     groups = [PermitGroup(**{one.name: getattr(group, one.name) for one in fields(Group)}, shared=names) for group in lowered]
     if spec.context is None:
