@@ -12,8 +12,11 @@ from policy.permits.terms import AUTOMATIC_START_DELAY
 def terms(template: Manifest) -> Iterator[tuple[str, str]]:
     """The roles, durations and approval rules of an offered template, each with a label."""
     spec, roles = template.get("spec") or {}, template.get("roles", [UNKNOWN_ROLE])  # an older webhook lists no roles
-    for text in [*map(_role, roles)] or ["no role; its objects may grant access in other ways"]:
-        yield "binds", text
+    for role in roles:
+        yield "binds", _role(role)
+        yield from (("allows", text) for text in dict.fromkeys(map(_rule, role.get("rules") or ())))
+    if not roles:
+        yield "binds", "no role; its objects may grant access in other ways"
     rules, most = spec.get("approvals") or {}, spec.get("maxDuration")
     default = spec.get("defaultDuration") or most or "unlimited"
     yield "duration", f"{default} by default, {f'at most {most}' if most else 'no maximum'}"
@@ -43,6 +46,15 @@ def _role(role: Manifest) -> str:
     else:
         text = f"a {kind} whose name is known after rendering"
     return f"{text}, in the whole cluster" if role.get("clusterWide") else text
+
+
+def _rule(rule: Manifest) -> str:
+    if rule.get("unknown"):
+        return "unknown permissions, which the reviewer sees after rendering"
+    groups = rule.get("apiGroups") or [""]
+    what = ", ".join([*rule.get("resources", ()), *rule.get("nonResourceURLs", ())])
+    where = "" if groups == [""] else f" (API group {', '.join(group or 'core' for group in groups)})"
+    return f"{', '.join(rule.get('verbs') or ())} on {what}{where}{', for named objects only' if rule.get('named') else ''}"
 
 
 def automatic_and_start(rules: Mapping[str, Any]) -> Iterator[tuple[str, str]]:

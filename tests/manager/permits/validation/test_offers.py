@@ -23,8 +23,8 @@ def binding(name: str, kind: str = "ClusterRole", own: str = "RoleBinding") -> M
 
 
 def role(name: str) -> Manifest:
-    """A Role whose rules must stay private."""
-    return {"apiVersion": RBAC, "kind": "Role", "metadata": {"name": name}, "rules": [{"resources": ["private"]}]}
+    """A Role whose resourceNames must stay private."""
+    return {"apiVersion": RBAC, "kind": "Role", "metadata": {"name": name}, "rules": [{"resourceNames": ["private"]}]}
 
 
 @pytest.mark.parametrize(
@@ -59,6 +59,30 @@ def test_the_roles_are_offered_without_other_content(source: list[Manifest] | st
     group = {"template" if isinstance(source, str) else "targets": source}
     [offer] = offers([ready(local(resources=[group], paramSchema=SCHEMA))], "prod")
     assert [text for label, text in terms(offer) if label == "binds"] == shown
+    assert "private" not in json.dumps(offer)
+    assert "\\ue000" not in json.dumps(offer)
+
+
+READ = {"apiGroups": [""], "resources": ["pods", "pods/log"], "verbs": ["get", "list"]}
+LATER = "unknown permissions, which the reviewer sees after rendering"
+
+
+@pytest.mark.parametrize(
+    ("content", "shown"),
+    [
+        ({"rules": [READ, READ]}, ["get, list on pods, pods/log"]),
+        ({"rules": [READ | {"apiGroups": ["", "apps"], "resources": ["*"]}]}, ["get, list on * (API group core, apps)"]),
+        ({"rules": [READ | {"resourceNames": ["{{ private }}"]}]}, ["get, list on pods, pods/log, for named objects only"]),
+        ({"rules": [READ | {"resourceNames": "{{ private }}"}]}, ["get, list on pods, pods/log"]),
+        ({"rules": [READ, READ | {"verbs": ["{{ private }}"]}]}, ["get, list on pods, pods/log", LATER]),
+        ({"rules": "{{ private }}"}, [LATER]),
+        ({"rules": [], "aggregationRule": {}}, [LATER]),
+        ({"rules": [READ] * 100}, [LATER]),
+    ],
+)
+def test_the_rules_of_the_templates_own_role_are_offered(content: Manifest, shown: list[str]) -> None:
+    [offer] = offers([ready(local(resources=[{"targets": [role("own") | content, binding("own", "Role")]}]))], "prod")
+    assert [text for label, text in terms(offer) if label == "allows"] == shown
     assert "private" not in json.dumps(offer)
     assert "\\ue000" not in json.dumps(offer)
 
