@@ -338,10 +338,14 @@ _VARIABLES = {
         " + variables.there : 'make the change in ' + variables.there + ', or in the source of a copy'"
     ),
     "backup": f"object != null && {NAMES_NEW_RESTORE} ? '{RESTORE_REMEDY}' : ''",
+    "release": (
+        "'copyhold release ' + variables.kind + ' ' + variables.name"
+        " + (variables.place == '' ? '' : ' --namespace ' + request.namespace)"
+    ),
     "withoutPermit": (
         "variables.restoredAccess ? 'If a restore has created it, Copyhold revokes it, and an administrator can delete it. '"
-        " : 'If the permit no longer exists, run `copyhold release ' + variables.kind + ' ' + variables.name"
-        " + (variables.place == '' ? '' : ' --namespace ' + request.namespace) + '`. '"
+        " : 'If the permit no longer exists, run `' + variables.release + '`. If the controller is down, '"
+        " + 'an administrator can run `' + variables.release + ' --force`, and then change the object. '"
     ),
     "expire": (
         "(variables.permits.map(t, 'To end the permit, run: copyhold permit expire ' + t[2] + ' --namespace ' + t[1])"
