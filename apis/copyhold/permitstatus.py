@@ -115,6 +115,12 @@ class Requested(_Wide):
     """The earliest time at which the permit is activated."""
     extends: str | None = None
     """The name of the permit whose access this one continues. `startTime` is the end of that permit."""
+    first_uid: str | None = None
+    """For a follow-up, the UID of the first of the extended permits. Only these permits and their follow-ups share objects."""
+    request_name: str | None = None
+    """For a follow-up, the value of `request.name` in the template."""
+    replaces: tuple[str, ...] = ()
+    """The objects with data that the follow-up does not continue. They are deleted when the extended permit ends."""
     resources: tuple[RenderedGroup, ...]
     """The rendered groups that will be applied."""
     secret: str | None = None

@@ -919,6 +919,19 @@ spec:
                   extends:
                     description: The name of the permit whose access this one continues. `startTime` is the end of that permit.
                     type: string
+                  firstUid:
+                    description: For a follow-up, the UID of the first of the extended permits. Only these permits and their
+                      follow-ups share objects.
+                    type: string
+                  requestName:
+                    description: For a follow-up, the value of `request.name` in the template.
+                    type: string
+                  replaces:
+                    description: The objects with data that the follow-up does not continue. They are deleted when the extended
+                      permit ends.
+                    type: array
+                    items:
+                      type: string
                   resources:
                     description: The rendered groups that will be applied.
                     type: array

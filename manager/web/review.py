@@ -33,7 +33,7 @@ from manager.web.viewer import Viewer
 from policy.kube.conditions import ready_of
 from policy.permits.access import access_of
 from policy.permits.exceptions import NEEDS_CONTROLLER, lost_values
-from policy.permits.extension import ended_early
+from policy.permits.extension import ended_early, replacement_warnings
 from policy.permits.fail_safe import timer_note, without_timers
 from policy.permits.overlap import overlap_warnings
 from policy.permits.roles import subject
@@ -123,6 +123,7 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         access=await derived(permit, access_of),
         requester=requester,
         sessions=session_warning(status),
+        replacements=replacement_warnings(status),
         needs_controller=NEEDS_CONTROLLER,
         lost_values=lost_values,
         preview=await preview(viewer, permit),

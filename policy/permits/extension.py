@@ -3,7 +3,9 @@
 from datetime import datetime, timedelta
 
 from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
+from apis.intent import Deletion
+from apis.meta import Key, Manifest, Ref, text_at
+from policy.kube.contents import is_stateless
 from policy.kube.timestamps import parse_time
 from policy.permits.actors import requester_of, same
 from policy.permits.errors import Refused
@@ -35,6 +37,28 @@ def start_of(permit: Manifest, extended: Manifest | None, now: datetime) -> str:
     if spec.get("startTime") not in (None, until):
         raise Refused(422, f"spec.startTime: a follow-up starts at {until}, when the extended permit ends: remove the field")
     return until
+
+
+def is_extended(permit: Manifest, other: Manifest) -> bool:
+    """Whether the permit with the name in `spec.extends` is still the one that `start_of` has accepted."""
+    is_same_request = permit["spec"]["template"] == other["spec"]["template"] and same(requester_of(permit), requester_of(other))
+    until = text_at(other, "status", "active", "until")
+    return is_same_request and bool(until) and until == permit["spec"].get("startTime")
+
+
+def data_keys(status: Manifest) -> list[Key]:
+    """The targets of a permit that may contain data, and that its policy deletes at the end."""
+    groups = (status.get("request") or {}).get("resources") or ()
+    removed = (group for group in groups if text_at(group, "policy", "deletion") != Deletion.ORPHAN)
+    keys = (Ref.of(target).key for group in removed for target in group.get("targets") or ())
+    return [key for key in keys if not is_stateless(key)]
+
+
+def replacement_warnings(status: Manifest) -> list[str]:
+    """One text for each object with data that a follow-up does not continue."""
+    request = status.get("request") or {}
+    end = f"when permit {request.get('extends')} ends, because the follow-up does not continue it"
+    return [f"{title} is deleted with its data {end}: save the data first" for title in request.get("replaces") or ()]
 
 
 def ended_early(request: Manifest, extended: Manifest | None, now: datetime) -> bool:

@@ -12,6 +12,7 @@ this parent, although its managedFields do not. "Metadata" means Copyhold's labe
 | yes | yes | by the Capsule replication that this parent replaces | Adopt Foreign (metadata only if the condition is false) |
 | yes, from a chart's `crds/` | yes | no | Skip ConditionNotMet |
 | yes | yes | restored | Apply Restored |
+| yes, in a permit | yes, created by a permit outside its chain of follow-ups | no | Conflict Foreign |
 | yes | yes | an earlier child of a library's owner | Adopt or Apply TakeOver, as created (only metadata on a false condition) |
 | yes, TakeOver | yes | no, or adopted | Adopt or Apply TakeOver, as created; Conflict Foreign for a source or another's target |
 | yes, Orphan | yes, unchanged since this parent orphaned it | no | Adopt TakeOver, as created |
@@ -97,6 +98,10 @@ TAKEN_OVER = (
 
 OLD_KEYS = "it has keys that are no longer rendered, and an edit of the Template removes them too"
 
+_OF_RIVAL = (
+    "has created the object, and shares it only with its follow-ups:"
+    " extend that permit, wait for its end, or request a permit with another name or other parameters"
+)
 _WAITING = "waiting until the object is deleted"
 _INSTALLED = "the CRD exists already, and only the instance that has created it updates it"
 _SKIPPED = "ConditionNotMet: apply skipped"
@@ -166,6 +171,8 @@ def _decide_existing(item: Item, desired: Desired, live: Live, owner: Owner) -> 
     managed = is_managed(item, owner)
     if is_earlier_child(item, live, owner):
         return Decision(item, Verb.APPLY if managed else Verb.ADOPT, Reason.TAKE_OVER, _TAKING, created=True)
+    if not managed and item.rival is not None:
+        return Decision(item, Verb.CONFLICT, Reason.FOREIGN, f"{item.rival.title} {_OF_RIVAL}")
     if not managed and is_evicting(item, live, owner):
         return _take_over(item, desired, live, Verb.ADOPT, owner)
     if not managed and not item.kin:
@@ -375,7 +382,9 @@ def _prune(item: Item, live: Live, owner: Owner) -> Decision:
 
 
 def _stays_for_another(item: Item, owner: Owner) -> bool:
-    """Whether another parent keeps the object. Temporary access stays only for a permit that continues it."""
+    """Whether another parent keeps the object. A permit leaves it only to its successor or to the platform."""
+    if item.adopted_by_platform:
+        return True
     is_volume = item.key[:2] in (("", "PersistentVolumeClaim"), ("", "PersistentVolume"))  # it grants nothing
     if owner.temporary and not item.successor and not is_volume:
         return False

@@ -80,7 +80,7 @@ class Override:
     hold: Holding
     title: str  # with its end
     active: bool  # otherwise the parent may overwrite its fields
-    continues: bool  # it belongs to the same chain of follow-ups as this permit
+    continues: bool  # it belongs to this permit's chain of follow-ups, or it ends before this booking starts
 
 
 @value_class
@@ -97,6 +97,8 @@ class Item:
     held: tuple[Holding, ...] = ()  # other existing parents that manage it, proven by managedFields
     namespace_terminating: bool = False
     successor: bool = False  # one of `held` is a permit that continues the access, and deletes the target at its own end
+    rival: Holding | None = None  # a permit that has created the object, and is not in this permit's chain of follow-ups
+    adopted_by_platform: bool = False  # a parent of the platform protects this local permit's object, and has recorded it
     offered_by: tuple[str, ...] = ()  # the holders among `held` that wait for this parent to take the object over
     restored: Origin | None = None  # the Template instance that had applied it before a restore
     above: tuple[Holding, ...] = ()  # the other parents that take precedence over this one (`ranking.py`)

@@ -17,6 +17,7 @@ from policy.kube.conditions import ready_of
 from policy.permits.access import access_of, namespaces_of
 from policy.permits.exceptions import NEEDS_CONTROLLER, lost_values
 from policy.permits.excess import excess_of
+from policy.permits.extension import replacement_warnings
 from policy.permits.fail_safe import timer_note, without_timers
 from policy.permits.grants import amounts_to_all
 from policy.permits.period import period_of
@@ -82,6 +83,7 @@ def _access(permit: Manifest) -> Iterator[StyledLine]:
 
 def _warnings(status: Manifest) -> Iterator[StyledLine]:
     yield from (fact("finding", f"{each.summary} {each.remedy}", "bold red") for each in excess_of(status))
+    yield from (fact("data", text, "bold red") for text in replacement_warnings(status))
     if warning := session_warning(status):
         yield fact("sessions", warning, "yellow")
 

@@ -24,7 +24,7 @@ from manager.kube.resources import SERVICE_ACCOUNTS
 from manager.permits.snapshot import grants as permissions
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.dryrun import DryRunResult, dry_run, preview_again
-from manager.permits.snapshot.follow_up import find_predecessor
+from manager.permits.snapshot.follow_up import find_extended, find_predecessor, replaced_data
 from manager.permits.snapshot.layout import Rendered, check_size, has_secrets, stored_groups, with_targets
 from manager.permits.snapshot.placement import check_secrecy, place_targets
 from manager.permits.snapshot.request import PermitRequest
@@ -38,6 +38,7 @@ from policy.permits.schedule import time_limit
 from policy.permits.snapshot import Snapshot
 from policy.plan.messages.denials import see_rbac
 from policy.plan.messages.failures import located
+from policy.plan.ownership.succession import first_uid, request_name
 from policy.plan.placement import check_document
 from policy.ssa.masking import mask_targets
 
@@ -73,11 +74,28 @@ class Prepared:
 async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, permit: Manifest, now: datetime) -> Prepared:
     """Render a template for a permit, dry-run the targets, and resolve the permissions that they grant.
 
-    Raises Stuck if a user must fix something first, and Unavailable.
+    A follow-up keeps the `request.name` of the extended permit. If a changed template cannot be applied to the same objects, it
+    uses its own name. Raises Stuck if a user must fix something first, and Unavailable.
     """
     with _stuck_on_error(Reason.TEMPLATE_RESOLUTION_FAILED):
         case = PermitRequest.of(template, permit)
-        terms = case.terms
+        parent = Parent(KIND, permit | {"status": {"request": case.terms}})
+        extended = await find_extended(cluster, plan_ctx.accounts.manager_namespace, parent)
+    if extended is None:
+        return await _prepare(cluster, plan_ctx, case, None, now)
+    continued = await _prepare(cluster, plan_ctx, replace(case, first_name=request_name(extended)), extended, now)
+    if not continued.failure:
+        return continued
+    renamed = await _prepare(cluster, plan_ctx, case, extended, now)
+    return continued if renamed.failure else renamed
+
+
+async def _prepare(
+    cluster: Cluster, plan_ctx: PlanContext, case: PermitRequest, extended: Parent | None, now: datetime
+) -> Prepared:
+    permit, terms = case.permit, case.terms
+    if extended is not None:
+        terms |= {"firstUid": first_uid(extended), "requestName": case.first_name or case.parent.name}
     with _stuck_on_error(Reason.IMPERSONATION_FAILED):
         identity = case.account(plan_ctx.accounts)
     with _stuck_on_error(Reason.IMPERSONATION_FAILED, [Source(SERVICE_ACCOUNTS, identity.namespace, identity.name, "")]):
@@ -91,9 +109,10 @@ async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, p
     wanted = _intent(groups, targets, identity)
     parent, home = Parent(KIND, permit | {"status": {"request": terms}}), plan_ctx.accounts.manager_namespace
     with _stuck_on_error(Reason.TEMPLATE_RENDERING_FAILED):
-        before = await find_predecessor(cluster, home, parent, targets)
+        before = await find_predecessor(cluster, home, parent, extended, targets)
         if before is not None:
             targets = before.clear
+            terms = terms | {"requestName": request_name(before.permit)}
             wanted = replace(wanted, groups=with_targets(before.permit.intent(), targets).groups)
         if case.spec.fail_safe:
             if not time_limit(terms):
@@ -107,6 +126,8 @@ async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, p
         "impersonation": {"namespace": identity.namespace, "name": identity.name},
         "resources": stored_groups(wanted.groups, mask_targets(clear, clear.key)),
     }
+    if extended is not None and (replaced := await replaced_data(plan_ctx.created_by, extended, clear)):
+        request["replaces"] = replaced
     if has_secrets(clear):
         request["secret"] = secrets.name_of(permit)
     snapshot = Snapshot(request, trial.rows if before is None else before.preview(trial.rows), grants, roles)

@@ -40,6 +40,23 @@ def _join_paths(paths: Sequence[str]) -> str:
     return ", ".join(paths[:5]) + (f" and {len(paths) - 5} more" if len(paths) > 5 else "")
 
 
+def with_fields(row: Manifest, other: Manifest) -> Manifest:
+    """The row with the changed and the overwritten fields of another row."""
+    return row | {name: sorted({*row.get(name, ()), *other[name]}) for name in ("paths", "taken") if other.get(name)}
+
+
+def with_returning_fields(row: Manifest, own: Sequence[str], previews: Sequence[Manifest]) -> Manifest:
+    """The row of a booking, with those of its `own` paths that other permits have changed and will restore before it starts."""
+
+    def is_own(path: str) -> bool:
+        return any(path == each or path.startswith((f"{each}[", f"{each}.")) for each in own)
+
+    for other in previews:
+        if row["verb"] in CHANGES and key_of(other) == key_of(row):
+            row = with_fields(row, {name: list(filter(is_own, other.get(name) or ())) for name in ("paths", "taken")})
+    return row
+
+
 def key_of(row: Manifest) -> Key:
     """The target of a preview row."""
     return Key(row.get("group") or "", row["kind"], row.get("namespace") or "", row["name"])

@@ -2,11 +2,11 @@
 
 | Verb | When |
 | --- | --- |
-| Create | the object does not exist |
+| Create | the object does not exist, or another permit deletes it before this one starts |
 | Adopt | an unmanaged object exists, and the creation policy is Merge |
-| Patch | the permit already manages the object, or a parent of the same `Kind.kin` created it |
+| Patch | the permit already manages the object, or the permit that it extends created it |
 | Skip | the condition is false, or the object cannot be examined |
-| Conflict | an unmanaged object exists and the creation policy is Owner, or another field manager owns a field |
+| Conflict | an unmanaged object exists and the policy is Owner, another permit created it, or a field has another owner |
 | Forbidden | the ServiceAccount lacks the permission |
 
 A target whose namespace or CRD is in the same snapshot cannot be dry-run, and is reported as Create. A binding whose role does
@@ -24,14 +24,16 @@ from apis.meta import RBAC, Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.values import value_class
-from manager.dryrun.preview import DryRun, Preview
+from manager.dryrun.preview import DryRun, Preview, changes
 from manager.kube.interfaces import Cluster
 from manager.kube.resources import NAMESPACES
+from manager.permits.snapshot.compare import with_returning_fields
 from manager.permits.snapshot.kinds import kinds_of
 from manager.permits.snapshot.layout import with_targets
 from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planning.planner import Proposal, propose
 from policy.kube.velero import EXCLUDE_LABEL
+from policy.permits.booking import after_their_end, awaits_revocation, ending_before, is_freed
 from policy.permits.exceptions import override_texts
 from policy.permits.roles import BINDINGS, Binding
 from policy.plan.decide import Decision, Verb
@@ -67,7 +69,7 @@ async def dry_run(cluster: Cluster, plan_ctx: PlanContext, parent: Parent, inten
     targets = [target for group in intent.groups for target in group.rendered]
     rows = await _rows_without_dry_run(plan_ctx, targets)
     proposal = await propose(replace(plan_ctx, optimistic=False), parent, {}, PlanRequest(now), _without(intent, rows.keys()))
-    rows |= _unplaceable_rows(proposal) | await _dry_run_rows(cluster, plan_ctx, proposal)
+    rows |= _unplaceable_rows(proposal) | await _dry_run_rows(cluster, plan_ctx, parent, proposal, now)
     ordered = tuple(rows[Ref.of(target).key] for target in targets)
     return DryRunResult(ordered, next((row["message"] for row in ordered if "message" in row), ""))
 
@@ -115,7 +117,9 @@ def _unplaceable_rows(proposal: Proposal) -> dict[Key, Manifest]:
     return {key: row(record.ref, "Skip", message=record.message) for key, record in proposal.noted.items()}
 
 
-async def _dry_run_rows(cluster: Cluster, plan_ctx: PlanContext, proposal: Proposal) -> dict[Key, Manifest]:
+async def _dry_run_rows(
+    cluster: Cluster, plan_ctx: PlanContext, parent: Parent, proposal: Proposal, now: datetime
+) -> dict[Key, Manifest]:
     dry_run, slots = DryRun(cluster), asyncio.Semaphore(MAX_CONCURRENT_DRY_RUNS)
 
     decisions = proposal.plan.decisions
@@ -137,7 +141,19 @@ async def _dry_run_rows(cluster: Cluster, plan_ctx: PlanContext, proposal: Propo
         texts = list(override_texts(decision, proposal.plan.owner, preview.result, plan_ctx.parent_of))
         return found | {"overrides": texts} if texts else found
 
-    answers = await asyncio.gather(*map(tried, decisions), return_exceptions=True)  # waits for all, even if one fails
+    async def at_start(decision: Decision) -> Manifest:
+        ending, desired = ending_before(decision, parent, plan_ctx.parent_of, now), decision.item.desired
+        if desired is not None and is_freed(decision, ending):
+            return row(desired.ref, "Create")
+        if awaits_revocation(decision, plan_ctx.parent_of, now):
+            raise Unavailable(f"{decision.key}: the permit that has created it has ended, and has not deleted it yet: retrying")
+        if desired is None or not ending:
+            return await tried(decision)
+        own = [change.path for change in changes({}, desired.manifest)]
+        previews = [each for other in ending for each in other.status.get("preview") or ()]
+        return with_returning_fields(await tried(after_their_end(decision, ending)), own, previews)
+
+    answers = await asyncio.gather(*map(at_start, decisions), return_exceptions=True)  # waits for all, even if one fails
     for answer in answers:
         if isinstance(answer, BaseException):
             raise answer

@@ -18,8 +18,10 @@ from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import CONFIG_MAPS
 from manager.permits.signing import keys, verify
 from manager.permits.snapshot import secrets
-from manager.permits.snapshot.compare import CHANGES, key_of
+from manager.permits.snapshot.compare import CHANGES, key_of, with_fields
 from manager.permits.snapshot.layout import targets_of
+from manager.reconcile.planning.live import CreatedBy
+from policy.permits.extension import data_keys, is_extended
 from policy.plan.ownership.succession import extends
 
 log = structlog.get_logger("copyhold")
@@ -35,34 +37,49 @@ class Predecessor:
     def preview(self, rows: Sequence[Manifest]) -> tuple[Manifest, ...]:
         """Add the fields that the predecessor changed in adopted objects. The follow-up sets them again if it starts late."""
         before = {key_of(row): row for row in self.permit.status.get("preview") or () if row["verb"] in CHANGES}
-        return tuple(_with_fields(row, before.get(key_of(row), {})) if row["verb"] in CHANGES else row for row in rows)
+        return tuple(with_fields(row, before.get(key_of(row), {})) if row["verb"] in CHANGES else row for row in rows)
 
 
-async def find_predecessor(
-    reader: ClusterReader, namespace: str, permit: Parent, rendered: Sequence[Manifest]
-) -> Predecessor | None:
-    """The predecessor, if it shares a target with the new rendering, was rendered from the same inputs, and passes verification.
+async def find_extended(reader: ClusterReader, namespace: str, permit: Parent) -> Parent | None:
+    """The permit that a follow-up extends, if it passes verification. A later permit with the same name does not count.
 
     `namespace` is the controller's namespace. Raises the errors of the API server.
     """
     name = permit.status["request"].get("extends")
     found = await reader.get(await reader.resource(KIND.api_version, KIND.kind), permit.namespace, name) if name else None
-    if found is None:
-        return None
-    other = Parent(KIND, found)
-    if not (extends(permit, other) and other.status.get("active") and _inputs(other) == _inputs(permit)):
-        return None
-    if _keys(targets_of(other.status["request"])).isdisjoint(_keys(rendered)):
+    if found is None or not is_extended(permit.object, found):
         return None
     published = await reader.get(CONFIG_MAPS, namespace, keys.NAME)
     try:
         if not (findings := verify.check(found, keys.public_keys(published or {}))):
-            return Predecessor(other, await secrets.read(reader, namespace, found))
+            return Parent(KIND, found)
         cause = str(findings[0])
     except Blocked as problem:
         cause = str(problem)
     log.warning("snapshot of the extended permit not reused", permit=str(permit), extends=name, message=cause)
     return None
+
+
+async def find_predecessor(
+    reader: ClusterReader, namespace: str, permit: Parent, other: Parent | None, rendered: Sequence[Manifest]
+) -> Predecessor | None:
+    """The extended permit `other`, if it shares a target with the new rendering and was rendered from the same inputs."""
+    if other is None or not extends(permit, other) or _inputs(other) != _inputs(permit):
+        return None
+    if _keys(targets_of(other.status["request"])).isdisjoint(_keys(rendered)):
+        return None
+    try:
+        return Predecessor(other, await secrets.read(reader, namespace, other.object))
+    except Blocked as problem:
+        log.warning("snapshot of the extended permit not reused", permit=str(permit), extends=other.name, message=str(problem))
+        return None
+
+
+async def replaced_data(created_by: CreatedBy, extended: Parent, targets: Sequence[Manifest]) -> list[str]:
+    """The objects with data that the extended permit deletes at its end, because they are not among these targets."""
+    continued = _keys(targets)
+    dropped = (key for key in data_keys(extended.status) if key not in continued)
+    return [str(key) for key in dropped if await created_by(extended.uid, key)]
 
 
 def _inputs(permit: Parent) -> tuple[object, ...]:
@@ -73,7 +90,3 @@ def _inputs(permit: Parent) -> tuple[object, ...]:
 
 def _keys(targets: Sequence[Manifest]) -> set[Key]:
     return {Ref.of(target).key for target in targets}
-
-
-def _with_fields(row: Manifest, before: Manifest) -> Manifest:
-    return row | {name: sorted({*row.get(name, ()), *before[name]}) for name in ("paths", "taken") if before.get(name)}

@@ -28,6 +28,7 @@ class PermitRequest:
     spec: ResourcePermitTemplateSpec | GlobalResourcePermitTemplateSpec
     asked: ResourcePermitSpec
     params: Manifest
+    first_name: str = ""  # the `request.name` that a follow-up keeps
 
     @classmethod
     def of(cls, template: Manifest, permit: Manifest) -> "PermitRequest":
@@ -76,7 +77,7 @@ class PermitRequest:
         return {
             "params": self.params,
             "request": {
-                "name": self.parent.name,
+                "name": self.first_name or self.parent.name,
                 "namespace": self.namespace,
                 "username": requester.name if requester else "",
                 "groups": list(requester.groups) if requester else [],

@@ -8,9 +8,10 @@ from apis.intent import Deletion
 from apis.kind import Parent
 from apis.meta import Key
 from manager.reconcile.planning.plan_context import PlanContext
+from policy.kube.contents import has_data, is_binding
 from policy.plan.decide import Item
 from policy.plan.ownership.precedence import may_be_evicted
-from policy.plan.ownership.succession import extends, succeeds
+from policy.plan.ownership.succession import extends, in_one_chain, keeps_data, succeeds
 from policy.ssa.ownership import Holding
 
 
@@ -19,7 +20,7 @@ async def with_succession(plan_ctx: PlanContext, parent: Parent, item: Item, now
     if not parent.traits.temporary:
         return await _with_offer(plan_ctx, parent, item)
     if item.desired:
-        return _with_continuation(plan_ctx, parent, item)
+        return await _with_rival(plan_ctx, parent, _with_continuation(plan_ctx, parent, item))
     return await with_successor(plan_ctx, parent, item, now)
 
 
@@ -55,6 +56,23 @@ def _with_continuation(plan_ctx: PlanContext, parent: Parent, item: Item) -> Ite
     return replace(item, condition=any(other is not None and extends(parent, other) for other in others))
 
 
+async def _with_rival(plan_ctx: PlanContext, permit: Parent, item: Item) -> Item:
+    """Note an unrelated permit that has created the object. A user can forge managedFields, so its record must agree."""
+    if item.live is None or item.live.held_by(permit.manager) is not None:
+        return item
+    rival = None
+    for hold in item.held:
+        other = plan_ctx.parent_of(hold.parent)
+        if other is None or not other.traits.temporary or hold.mark != "created" or hold in item.below:
+            continue
+        if not await plan_ctx.created_by(hold.parent, item.key):
+            continue
+        if in_one_chain(permit, other):
+            return item
+        rival = replace(hold, title=str(other) if other.namespace == permit.namespace else "a permit in another namespace")
+    return replace(item, rival=rival)
+
+
 async def with_successor(plan_ctx: PlanContext, permit: Parent, item: Item, now: datetime) -> Item:
     """Note whether another permit continues a target. A user can forge managedFields, so that permit's record must agree.
 
@@ -63,9 +81,25 @@ async def with_successor(plan_ctx: PlanContext, permit: Parent, item: Item, now:
     """
     for hold in item.held:
         other = plan_ctx.parent_of(hold.parent)
-        continues = other is not None and succeeds(other, permit, now)
+        if other is None:
+            continue
+        continues = succeeds(other, permit, now) or (has_data(item.record) and keeps_data(other, permit, now))
         if continues and await plan_ctx.created_by(hold.parent, item.key):
             return replace(item, successor=True)
+    return await _with_adoption(plan_ctx, item) if permit.is_local and not is_binding(item.key) else item
+
+
+async def _with_adoption(plan_ctx: PlanContext, item: Item) -> Item:
+    """Note whether the platform protects the target of a local permit. An exception does not keep its target.
+
+    The caller excludes bindings. One that needs the permit's `roleRef` cannot be released, so its access would never end.
+    """
+    for hold in item.held:
+        other = plan_ctx.parent_of(hold.parent)
+        if other is None or other.is_local or other.traits.temporary or not hold.protects or plan_ctx.records_of is None:
+            continue
+        if item.key in await plan_ctx.records_of(other):
+            return replace(item, adopted_by_platform=True)
     return item
 
 

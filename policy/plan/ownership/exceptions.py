@@ -16,7 +16,7 @@ from policy.kube.contents import is_access
 from policy.plan.decision import Item, Override, Owner
 from policy.plan.messages.failures import some
 from policy.plan.ownership.ranking import ParentOf
-from policy.plan.ownership.succession import grants_access
+from policy.plan.ownership.succession import grants_access, in_one_chain
 from policy.ssa.ownership import Holding, Live
 
 
@@ -66,7 +66,7 @@ def _overrides(item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -
         if not active or _forces(permit, item.key):
             until = text_at(permit.status, "active", "until")
             title = f"{permit} until {until}" if until else f"{permit} without an end"
-            yield Override(hold, title, active, _continues(parent, permit))
+            yield Override(hold, title, active, in_one_chain(parent, permit))
 
 
 def _is_global_permit(parent: Parent) -> bool:
@@ -87,13 +87,6 @@ def overridden_keys(permit: Parent) -> list[Key]:
 def previewed_key(row: Manifest) -> Key:
     """The target of a row of `status.preview`."""
     return Key(*(row.get(name) or "" for name in ("group", "kind", "namespace", "name")))
-
-
-def _continues(permit: Parent, other: Parent) -> bool:
-    """Whether two permits belong to one chain of follow-ups. Only one chain of a template can have the same fields."""
-    templates = {(each.namespace, text_at(each.object, "spec", "template", "name")) for each in (permit, other)}
-    is_linked = text_at(permit.object, "spec", "extends") or text_at(other.object, "spec", "extends") == permit.name
-    return len(templates) == 1 and bool(is_linked)
 
 
 def override_message(item: Item, live: Live | None, owner: Owner) -> str:

@@ -32,6 +32,40 @@ def extends(permit: Parent, other: Parent) -> bool:
     return text_at(permit.status, "request", "extends") == other.name and _same_template(other, permit, "uid", "generation")
 
 
+def first_uid(permit: Parent) -> str:
+    """The UID that identifies a permit's chain of follow-ups. Unlike a name, it is not used again after a deletion."""
+    return text_at(permit.status, "request", "firstUid") or permit.uid
+
+
+def request_name(permit: Parent) -> str:
+    """The value of `request.name` with which a permit was rendered."""
+    return text_at(permit.status, "request", "requestName") or permit.name
+
+
+def in_one_chain(permit: Parent, other: Parent) -> bool:
+    """Whether two permits are a permit and its follow-up, or follow-ups of the same first permit."""
+    if permit.namespace != other.namespace:
+        return False
+    return first_uid(permit) == first_uid(other) or _is_earlier_follow_up(permit, other) or _is_earlier_follow_up(other, permit)
+
+
+def _is_earlier_follow_up(permit: Parent, other: Parent) -> bool:
+    """Release 0.5.0 stored no `firstUid`. Its follow-up names the extended permit, and starts at the end of that permit."""
+    name, start = (text_at(permit.status, "request", field) for field in ("extends", "startTime"))
+    if not name or text_at(permit.status, "request", "firstUid"):
+        return False
+    is_sibling = (name, start) == tuple(text_at(other.status, "request", field) for field in ("extends", "startTime"))
+    return is_sibling or (name, start) == (other.name, text_at(other.status, "active", "until"))
+
+
+def keeps_data(other: Parent, permit: Parent, now: datetime) -> bool:
+    """Whether an unrelated permit keeps an object with data that it shares, as release 0.5.0 allowed.
+
+    A tenant must not prolong a permit of the platform in this way.
+    """
+    return grants_access(other, now) and (permit.is_local or not other.is_local)
+
+
 def _same_template(first: Parent, second: Parent, *fields: str) -> bool:
     template = _template_of(first)
     other = _template_of(second)

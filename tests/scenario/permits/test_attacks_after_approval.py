@@ -294,20 +294,14 @@ def test_target_shared_with_a_tenant_resource_is_still_deleted_at_expiry(permits
     assert after["data"] == {"theirs": "1"}
 
 
-def test_target_shared_by_two_permits_is_deleted_when_the_first_ends(permits: Permits) -> None:
-    """The second permit then applies its own fields again."""
+def test_a_permit_cannot_merge_into_the_target_of_another_permit(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
     first = active(permits, permits.template("first", config_map(), maxDuration="1h"))
-    before = stage.read(given(permits))
     second_group = {"policy": {"creation": "Merge"}, "targets": [a_map("temporary", {"mine": "1"})]}
-    second = active(permits, permits.template("second", second_group, maxDuration="1h"))
-    permits.patch(first, phase="Expired").expect(200)
-    permits.ended(first)
-    after = stage.becomes(given(permits), lambda live: live["metadata"]["uid"] != before["metadata"]["uid"])
-    assert after["data"] == {"mine": "1"}
-    permits.patch(second, phase="Expired").expect(200)
-    stage.gone(given(permits))
+    second = permits.asked(permits.template("second", second_group, maxDuration="1h"), "Failed")
+    assert "shares it only with its follow-ups" in second["status"]["failure"]["message"]
+    assert stage.read(given(permits))["data"] == {"for": first["metadata"]["name"]}
 
 
 def test_edited_target_is_repaired_and_deleted_at_expiry(permits: Permits) -> None:

@@ -27,7 +27,7 @@ def test_a_running_controller_hands_over_the_binding_and_deletes_the_jobs(permit
     template = permits.template("safe", group(binding), failSafe=True, maxDuration="2m", approvals={"auto": True}, keepFor="1h")
     first = permits.asked(template, "Active")
     assert [(row["kind"], row["verb"]) for row in first["status"]["preview"]] == [("RoleBinding", "Create"), ("Job", "Create")]
-    second = permits.asked(template, "Active")
+    second = permits.asked(template, "Active", extends=first["metadata"]["name"])
     before = stage.read(binding)["metadata"]
     assert {owner["uid"] for owner in before["ownerReferences"]} == {job["metadata"]["uid"] for job in jobs(permits)}
 

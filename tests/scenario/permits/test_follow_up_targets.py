@@ -193,11 +193,12 @@ def test_a_forged_managed_fields_entry_does_not_keep_a_target_alive(permits: Per
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("change", ["no shared target", "template", "groups", "snapshot"])
+@pytest.mark.parametrize("change", ["template", "groups", "snapshot"])
 def test_a_follow_up_is_rendered_again_unless_it_can_continue_the_snapshot(permits: Permits, change: str) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
-    template = permits.template("some", config_map("{{ request.name }}" if change == "no shared target" else "fixed"), **TERMS)
+    stamped = ref("v1", "ConfigMap", "fixed") | {"data": {"for": "{{ parent.metadata.name }}"}}
+    template = permits.template("some", group(stamped), **TERMS)
     permit = given(permits, template)
     if change == "template":
         stage.edit(template, maxDuration="8h")

@@ -1,0 +1,46 @@
+"""Compares the period of a *booking*, a permit with a later start, with the periods of the permits that have its targets now."""
+
+from dataclasses import replace
+from datetime import datetime
+
+from apis.kind import Parent
+from apis.meta import text_at
+from policy.kube.timestamps import parse_time
+from policy.permits.extension import OVERLAP
+from policy.plan.decision import Decision
+from policy.plan.ownership.ranking import ParentOf
+from policy.plan.ownership.succession import grants_access, in_one_chain
+
+
+def ending_before(decision: Decision, permit: Parent, parent_of: ParentOf, now: datetime) -> list[Parent]:
+    """The unrelated permits of a target that end before a booking is activated. There are none once its start has come."""
+    start_time = text_at(permit.status, "request", "startTime")
+    if not start_time:
+        return []
+    start = parse_time(start_time)
+    if text_at(permit.status, "request", "extends"):
+        start -= OVERLAP
+    if start <= now:
+        return []
+    others = (parent_of(hold.parent) for hold in decision.item.held)
+    permits = (other for other in others if other is not None and other.traits.temporary)
+    return [other for other in permits if not grants_access(other, start) and not in_one_chain(permit, other)]
+
+
+def after_their_end(decision: Decision, ending: list[Parent]) -> Decision:
+    """The decision in which the exceptions of these permits do not block the booking."""
+    uids = {other.uid for other in ending}
+    overrides = (replace(each, continues=True) if each.hold.parent in uids else each for each in decision.item.overrides)
+    return replace(decision, item=replace(decision.item, overrides=tuple(overrides)))
+
+
+def is_freed(decision: Decision, ending: list[Parent]) -> bool:
+    """Whether the object is deleted before the booking starts, because only these permits have it."""
+    uids = {other.uid for other in ending}
+    return decision.item.rival is not None and all(hold.parent in uids for hold in decision.item.held)
+
+
+def awaits_revocation(decision: Decision, parent_of: ParentOf, now: datetime) -> bool:
+    """Whether the permit that has created the object has reached its end, and has not deleted the object yet."""
+    rival = parent_of(decision.item.rival.parent) if decision.item.rival else None
+    return rival is not None and not grants_access(rival, now)
