@@ -57,6 +57,7 @@ EARLIER_CHILD = "yes | yes | an earlier child of a library's owner"
 RESTORED_FALSE = "yes, condition false | yes | restored"
 LOCKED = "yes, in a local parent | yes, and the platform protects all of it | any"
 OFFERED_BY_TENANT = "yes, in a platform parent | yes | by local parents, who offer it"
+RIVAL = "yes, in a permit | yes, created by a permit outside its chain of follow-ups | no"
 
 # A restored object has a new UID, and its origin names an earlier parent with the same title.
 HEIR = replace(OWNER, title="GlobalTenantResource//baseline", controller_namespace="copyhold-system")
@@ -89,6 +90,14 @@ TENANTS = hold(OTHER, kind="tenantresource")
 OF_TENANT = {"held": (TENANTS,), "below": (TENANTS,)}
 
 ROWS = [
+    row(
+        RIVAL,
+        replace(item(WANT, live(hold(OTHER))), kin=True, rival=hold(OTHER)),
+        Verb.CONFLICT,
+        Reason.FOREIGN,
+        "the end of either permit would delete the object of the other",
+        id="the object of another permit",
+    ),
     row(
         "yes, Orphan | yes, unchanged since this parent orphaned it | no",
         item(want(deletion="Orphan"), THEIRS, returning=True),
