@@ -10,6 +10,7 @@ from typing import Annotated, Any
 from pydantic import AfterValidator, ConfigDict, Field, ValidationError
 
 from apis.copyhold.globaltenantresource import KIND as GLOBAL
+from apis.copyhold.resourcepermit import KIND as PERMIT
 from apis.copyhold.tenantresource import KIND as LOCAL
 from apis.intent import Family, Identity
 from apis.kind import EVERY, NATIVE, Kind, parents
@@ -51,6 +52,7 @@ class PublishedSettings(Model):
     allow_chart_digest_mismatch: bool
     leases: bool = True
     platform: Preset = NO_PRESET
+    permit_keep_for: str = ""
 
 
 AFFECTED_KINDS: Mapping[str, Sequence[Kind]] = {
@@ -64,6 +66,7 @@ AFFECTED_KINDS: Mapping[str, Sequence[Kind]] = {
     "max_template_steps": (GLOBAL, LOCAL, *parents(EVERY)),
     "allow_chart_digest_mismatch": parents(EVERY - NATIVE),
     "platform": (GLOBAL, LOCAL),
+    "permit_keep_for": (PERMIT,),
 }
 """The parents that each setting affects. If their controllers disagree, the controller of the first kind wins."""
 

@@ -208,8 +208,8 @@ class PermitTemplateSpec(Ruled):
     max_duration: Length | None = None
     """The maximum duration of a permit."""
     keep_for: Length | None = None
-    """How long a permit is kept for auditing after it ends or is denied. If omitted, it is deleted at once, or after a day if
-    it was denied."""
+    """How long a permit is kept for auditing after it ends or is denied. Defaults to the controller's
+    `--permit-keep-for`. Without either, it is deleted at once, or after a day if it was denied."""
     fail_safe: bool | None = None
     """If true, Kubernetes deletes a permit's targets 30 seconds after its end, even if Copyhold does not run. A Job that starts
     no Pod owns them. The targets must be namespaced, protected, and created by the permit."""

@@ -12,3 +12,7 @@ impersonation:
 
 # Parents delete data, such as a PersistentVolumeClaim or a Namespace, only after a confirmation.
 confirmDataDeletion: true
+
+permits:
+  # An ended permit stays in the access report for this time, unless its template has a `keepFor`.
+  keepFor: 90d

@@ -159,6 +159,9 @@ permits:
   # Extends the ClusterRole copyhold-incident, also for active permits: metrics (kubectl top pod), events (events.k8s.io),
   # debug (kubectl debug).
   incidentOptions: []
+  # How long an ended permit is kept for the access report if its template has no `keepFor`, for example 90d.
+  # If both are empty, the permit is deleted at its end. A change applies only to new requests.
+  keepFor: ""
 
 # Sends notifications about permits to webhooks. See docs/guides/notifications.md.
 notifications:

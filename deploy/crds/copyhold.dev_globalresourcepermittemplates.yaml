@@ -209,8 +209,8 @@ spec:
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
               keepFor:
-                description: How long a permit is kept for auditing after it ends or is denied. If omitted, it is deleted
-                  at once, or after a day if it was denied.
+                description: How long a permit is kept for auditing after it ends or is denied. Defaults to the controller's
+                  `--permit-keep-for`. Without either, it is deleted at once, or after a day if it was denied.
                 type: string
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32

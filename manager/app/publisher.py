@@ -53,6 +53,7 @@ def settings_of(
         allow_chart_digest_mismatch=allow_chart_digest_mismatch,
         leases=leases,
         platform=options.platform,
+        permit_keep_for=options.permit_keep_for,
     )
 
 

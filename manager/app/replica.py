@@ -267,6 +267,7 @@ def _options(settings: Settings) -> Options:
         memory_limit=memory.container_limit(),
         tenants=settings.tenants,
         platform=settings.platform,
+        permit_keep_for=settings.permit_keep_for,
     )
 
 

@@ -61,6 +61,7 @@ class Settings:
     confirm_data_deletion: bool = False
     max_tenant_targets: int = MAX_TENANT_TARGETS
     platform: Preset = NO_PRESET
+    permit_keep_for: str = field(default="", kw_only=True)
 
     @property
     def accounts(self) -> Accounts:

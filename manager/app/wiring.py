@@ -1,6 +1,7 @@
 """Registers the reconcilers and background tasks with the controller, for `run`, `up` and `test` alike."""
 
 from collections.abc import Awaitable, Callable, Coroutine
+from dataclasses import replace
 from datetime import UTC, datetime
 from functools import partial
 from typing import Any
@@ -89,7 +90,7 @@ class WiredController(Controller):
                 accounts=options.accounts,
                 watch_accounts=lambda changed, listed: self.informers.accounts(changed, listed),
             )
-            reconcilers[PERMIT] = PermitReconciler(permits, now)
+            reconcilers[PERMIT] = PermitReconciler(replace(permits, keep_for=options.permit_keep_for), now)
             status_loops.append(templates)
             tasks.append(partial(keeping_keys, permits.keyring))
             if (notifier := permits.notifier) is not None and (options.kinds is None or PERMIT in options.kinds):

@@ -122,6 +122,7 @@ class PlanSources:
     platform: Preset | None = None
     families: frozenset[Family] | None = None  # the API groups that the controller serves; None if they are unknown
     explicit: frozenset[str] = frozenset()  # the fields that a flag has set
+    permit_keep_for: str | None = None  # None if it is unknown
 
     async def with_settings_of(self, cluster: ClusterReader) -> PlanSources:
         """These options, with the controller's settings in the fields that no flag has set. Raises Unavailable."""
@@ -235,6 +236,7 @@ async def _planner(
         platform=chosen_preset(view.platform),
         given=None if cluster is None else GivenObjects(keys, Overlay(cluster, Folder(), listed)),
         listed=listed,
+        permit_keep_for=view.permit_keep_for,
     )
 
 

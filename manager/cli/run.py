@@ -71,6 +71,18 @@ def _seconds(context: click.Context, param: click.Parameter, text: str) -> float
         raise click.BadParameter(f"{text!r} is not a duration such as 35s, 500ms or 2m", context, param) from error
 
 
+def _retention(context: click.Context, param: click.Parameter, text: str) -> str:
+    """Accept a value of `keepFor`, or an empty string for none."""
+    from apis.copyhold.duration import validate_extended
+
+    if len(text) > 32:
+        raise click.BadParameter("write a duration of at most 32 characters, such as 90d", context, param)
+    try:
+        return text and validate_extended(text)
+    except ValueError as error:
+        raise click.BadParameter(f"{text!r} is not a duration such as 90d, 12w or 48h", context, param) from error
+
+
 def _lease_option(name: str, default: str, text: str) -> Callable[[Callable[..., Any]], Callable[..., Any]]:
     flag, parameter = f"--leader-election-{name}", name.replace("-", "_")
     return click.option(flag, parameter, default=default, callback=_seconds, show_default=True, metavar="DURATION", help=text)
@@ -178,6 +190,13 @@ def _address() -> str:
     type=lambda text: text and console_url(text),
     metavar="URL",
     help="The --external-url of the shared console. Notifications then link to the permit.",
+)
+@click.option(
+    "--permit-keep-for",
+    default="",
+    callback=_retention,
+    metavar="DURATION",
+    help="How long an ended permit is kept if its template has no keepFor, such as 90d. Default: it is deleted at its end.",
 )
 @click.option("--single-replica", is_flag=True, help="Do not use Leases. No other Copyhold controller may run on the cluster.")
 @_lease_option("lease-duration", "35s", "How long the other replicas wait before they take over from a failed replica.")

@@ -115,6 +115,7 @@ class Options:
     max_tenant_targets: int = MAX_TENANT_TARGETS
     memory_limit: int | None = None  # the container's, in bytes
     platform: Preset = NO_PRESET
+    permit_keep_for: str = ""  # for a permit template without `keepFor`
 
 
 @value_class

@@ -53,6 +53,7 @@ class Planner:
     given: GivenObjects | None = None  # only with a cluster
     platform: Preset = NO_PRESET
     listed: ListedTargets | None = None  # the reader and the previewer use it
+    permit_keep_for: str | None = None  # the controller's default, if it is known
 
     @property
     def only_renders(self) -> bool:

@@ -13,7 +13,7 @@ from policy.plan.messages.failures import counted
 
 RETENTION = (
     "Permits past their keepFor are deleted, and are missing unless you read them from an export. "
-    "Without keepFor, a permit is deleted when it ends."
+    "Without keepFor or a default for it, a permit is deleted when it ends."
 )
 UNKNOWN_KEY = "an unknown key signed it: if the keys were replaced, run `copyhold permit report --keys REPLACED --keys CURRENT`"
 OTHER_NAMESPACES = (

@@ -193,5 +193,12 @@ def test_data_needs_a_confirmation_only_on_request(helm: Helm, values: Manifest)
 
 
 @pytest.mark.soak
+def test_the_production_values_keep_permits_for_90_days(helm: Helm) -> None:
+    production = yaml.safe_load((CHART / "values-production.yaml").read_text())
+    assert "--permit-keep-for=90d" in pod_of(helm.rendered(production))["containers"][0]["args"]
+    assert "--permit-keep-for" not in str(pod_of(helm.rendered({})))
+
+
+@pytest.mark.soak
 def test_the_limit_of_a_tenants_targets_is_passed_as_an_integer(helm: Helm) -> None:
     assert "--max-tenant-targets=2000000" in pod_of(helm.rendered({"maxTenantTargets": 2_000_000}))["containers"][0]["args"]

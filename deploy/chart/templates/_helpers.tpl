@@ -195,6 +195,9 @@ The arguments of the controller, as a JSON list.
 {{- $args = append $args (printf "--leader-election-%s=%s" (kebabcase $name) $value) -}}
 {{- end -}}
 {{- end -}}
+{{- with (.Values.permits).keepFor -}}
+{{- $args = append $args (printf "--permit-keep-for=%s" .) -}}
+{{- end -}}
 {{- with (.Values.notifications).clusterName -}}
 {{- $args = append $args (printf "--cluster-name=%s" .) -}}
 {{- end -}}

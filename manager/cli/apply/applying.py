@@ -21,6 +21,7 @@ from manager.dryrun.manifests import Found
 from manager.inspect import plan_report
 from policy.apply.grants import Objects, gained, grants_of
 from policy.apply.progress import Outcome, State
+from policy.permits.retention import retention_warnings
 from policy.rbac.needs import RoleScope
 
 
@@ -41,6 +42,7 @@ async def apply_objects(session: Session, found: Sequence[Found], options: Optio
             planner = session.planner_for(change.parents, Folder(found))
             final = await final_roles(planner, change.parents, RoleScope(options.scope), change.forecast)
     _show_change(change, final)
+    warn(list(retention_warnings(change.parents, session.planner.permit_keep_for)))
     if options.dry_run:
         return 0
     if not ask(f"Apply this to {session.server}?", yes=options.yes):

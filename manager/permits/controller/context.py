@@ -33,6 +33,7 @@ class Permits:
     observer: PermitObserver = field(default_factory=PermitObserver)
     heads: dict[str, str] = field(default_factory=dict)
     notifier: Notifier | None = None
+    keep_for: str = ""  # for a template without `keepFor`
 
     def forget(self, uid: str) -> None:
         """Drop the state of a permit that was deleted or has moved to another replica."""

@@ -19,6 +19,7 @@ from policy.permits import manager_steps
 from policy.permits.approvable import check_approvable
 from policy.permits.errors import Refused
 from policy.permits.reasons import NOT_APPROVABLE
+from policy.permits.retention import with_default_retention
 from policy.permits.terms import check_automatic
 from policy.permits.transition import Transition
 
@@ -43,7 +44,7 @@ async def prepare_permit(
 ) -> PrepareOutcome:
     """Render the template and run a server-side dry run. Secret values are stored before the snapshot is written."""
     try:
-        template = await _usable_template(permits, parent)
+        template = with_default_retention(await _usable_template(permits, parent), permits.keep_for)
         found = await prepare(ctx.cluster, ctx.scheduler.plan_context(parent), template, parent.object, now)
     except Stuck as stuck:
         return PrepareOutcome(

@@ -208,6 +208,13 @@ def test_run_takes_the_names_of_notification_secrets(started: list[Any]) -> None
     assert (refused.exit_code, "t0ken" in refused.output) == (2, False)
 
 
+def test_run_takes_only_a_duration_as_the_default_retention(started: list[Any]) -> None:
+    for wrong in ("90", "soon", "-1h", "1s" * 17):
+        assert (call("run", f"--permit-keep-for={wrong}").exit_code, started) == (2, [])
+    assert call("run", "--permit-keep-for=90d").exit_code == 0
+    assert started[1].permit_keep_for == "90d"
+
+
 @pytest.mark.parametrize("url", ["https://permits.example.com", "https://[::1]:8443/", "http://localhost:8080"])
 def test_run_takes_the_url_of_the_console(started: list[Any], url: str) -> None:
     assert call("run", "--console-url", url).exit_code == 0

@@ -307,3 +307,11 @@ def test_nothing_is_written_until_the_roles_of_a_computed_binding_are_listed(sta
     parent["metadata"]["annotations"] = {name: value}
     admin.run("apply --yes", parent)
     assert stage.read(ref(f"{RBAC}/v1", "RoleBinding", "team", space))["roleRef"]["name"] == "view"
+
+
+def test_a_template_whose_permits_leave_no_record_gets_a_warning(stage, admin):
+    spec = {"impersonation": {"name": "runner", "namespace": stage.home}, "resources": [{"targets": [A]}]}
+    template = ref(VERSION, "GlobalResourcePermitTemplate", stage.name("brief")) | {"spec": spec}
+    for default in ("", "90d"):
+        with patch("manager.cli.controller_settings.controller_settings", return_value={"permit_keep_for": default}):
+            assert ("set spec.keepFor" in admin.run("apply --dry-run", template)) == (not default)
