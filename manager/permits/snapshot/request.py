@@ -82,6 +82,7 @@ class PermitRequest:
                 "username": requester.name if requester else "",
                 "groups": list(requester.groups) if requester else [],
                 "timestamp": metadata.get("creationTimestamp", ""),
+                "reason": self.asked.reason or "",
             },
             "parent": {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": shown},
         }
