@@ -149,7 +149,8 @@ class Foreseen(_Wide):
     taken: tuple[str, ...] = ()
     """The fields that another field manager owns."""
     overrides: tuple[str, ...] = ()
-    """The fields of GlobalTenantResources that the permit would override, each with its old and its new value."""
+    """The fields that the permit would override, each with its old and its new value. The old value is hidden unless the
+    requester may get the object."""
     message: str | None = None
     """Why the target cannot be applied, if it cannot."""
 

@@ -1027,8 +1027,8 @@ spec:
                       items:
                         type: string
                     overrides:
-                      description: The fields of GlobalTenantResources that the permit would override, each with its old and
-                        its new value.
+                      description: The fields that the permit would override, each with its old and its new value. The old
+                        value is hidden unless the requester may get the object.
                       type: array
                       items:
                         type: string

@@ -46,13 +46,13 @@ def as_csv(report: Report) -> str:
     """A header, and one line for each permit. An apostrophe precedes text that a spreadsheet would read as a formula."""
     text = io.StringIO()
     writer = csv.writer(text, quoting=csv.QUOTE_ALL, lineterminator="\n")
-    writer.writerow([*_FIELDS, "trail"])
+    writer.writerow([*_FIELDS, "trail", "changes"])
     writer.writerows(map(_cell, _fields(*each).values()) for each in report.rows)
     return text.getvalue()
 
 
 def _fields(row: Row, trail: Trail) -> dict[str, Value]:
-    return {name: read(row) for name, read in _FIELDS.items()} | {"trail": str(trail)}
+    return {name: read(row) for name, read in _FIELDS.items()} | {"trail": str(trail), "changes": row.changes}
 
 
 def _cell(value: Value) -> str:

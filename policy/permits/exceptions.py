@@ -5,42 +5,59 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Key, Manifest
+from apis.meta import GROUP, Key, Manifest, Ref
 from apis.reasons import Reason
 from policy.kube.conditions import cut
 from policy.plan.decision import Decision, Owner, Verb
 from policy.plan.order import Plan
 from policy.plan.ownership.exceptions import can_record, overridable, previewed_key
 from policy.plan.ownership.ranking import ParentOf
-from policy.ssa.baseline_values import is_client, owned_fields, recorded_values, value_at
-from policy.ssa.field_sets import readable
+from policy.ssa.baseline_values import is_client, leaves, owned_fields, recorded_values, value_at
+from policy.ssa.field_sets import Field, readable
 from policy.ssa.ownership import summarize
 from policy.withheld import templates_see_secrets
 
 LONGEST_VALUE = 200
+HIDDEN = "(hidden)"
 _UNKNOWN = "a GlobalTenantResource"
 
 NEEDS_CONTROLLER = "At the end, the controller restores the earlier value. failSafe cannot do that during an outage."
 
 
-def override_texts(decision: Decision, owner: Owner, after: Manifest, parent_of: ParentOf) -> Iterator[str]:
-    """One text for each overridden field in the result of a dry run. It has no value that may come from a Secret."""
+def override_texts(decision: Decision, owner: Owner, after: Manifest, parent_of: ParentOf, *, may_read: bool) -> Iterator[str]:
+    """One text for each overridden field in the result of a dry run. It has no value that a parent may have from a Secret.
+
+    `may_read` is whether the requester may get the object. If not, the texts have only the new values.
+    """
     mine = [hold for hold in summarize(after).holdings if hold.manager == owner.manager]
     is_secret = decision.item.desired is None or decision.item.desired.write_options.secret
     values = recorded_values(after, mine, owned_fields(after, mine))
     for hold in () if values else overridable(decision.key, decision.item.live):
         yield f"adds fields to the object of {parent_of(hold.parent) or _UNKNOWN}"
-    for field in sorted(
-        {field for (writer, field), old in values.items() if is_client(writer) and old != value_at(after, field)}
-    ):
-        yield f"{readable(field)}, overrides another client"
+    withheld = {field for writer, field in values if is_secret or _may_copy_secrets(writer, parent_of)}
+
+    def text(field: Field, before: Any, writer: object) -> str:
+        change = f": {_shown(before) if may_read else HIDDEN} to {_shown(value_at(after, field))}"
+        return f"{readable(field)}{'' if field in withheld else change}, overrides {writer}"
+
+    of_clients = {field: old for (writer, field), old in values.items() if is_client(writer) and old != value_at(after, field)}
+    yield from (text(field, of_clients[field], "another client") for field in sorted(of_clients))
     for (uid, field), before in sorted(values.items()):
-        if is_client(uid):
-            continue
-        parent = parent_of(uid)
-        is_hidden = is_secret or parent is None or templates_see_secrets(parent)
-        change = "" if is_hidden else f": {_shown(before)} to {_shown(value_at(after, field))}"
-        yield f"{readable(field)}{change}, overrides {parent or _UNKNOWN}"
+        if not is_client(uid):
+            yield text(field, before, parent_of(uid) or _UNKNOWN)
+
+
+def _may_copy_secrets(writer: str, parent_of: ParentOf) -> bool:
+    if is_client(writer):
+        return f"{GROUP}/" in writer  # a parent of another kind
+    parent = parent_of(writer)
+    return parent is None or templates_see_secrets(parent)
+
+
+def read_permission(key: Key, plural: str) -> Manifest:
+    """The `resourceAttributes` of a request that gets an object. A Namespace counts as inside itself."""
+    namespace = key.name if (key.group, key.kind) == ("", "Namespace") else key.namespace
+    return {"verb": "get", "group": key.group, "resource": plural, "namespace": namespace, "name": key.name}
 
 
 def _shown(value: Any) -> str:
@@ -52,6 +69,24 @@ def lost_values(row: Manifest) -> list[str]:
     if row.get("verb") == "Conflict" or can_record(previewed_key(row)):
         return []
     return [f"{path} does not get its present value back at the end" for path in row.get("taken") or ()]
+
+
+def changed_fields(status: Manifest) -> list[str]:
+    """One text for each field that a permit sets on an existing object, with the values that its preview and snapshot have."""
+    targets = {Ref.of(target).key: target for group in status["request"]["resources"] for target in group["targets"]}
+    rows = ((previewed_key(row), row) for row in status.get("preview") or () if row.get("verb") in ("Adopt", "Patch"))
+    return [f"{key} {text}" for key, row in rows if key in targets for text in _changes(row, targets[key])]
+
+
+def _changes(row: Manifest, target: Manifest) -> Iterator[str]:
+    changes = (text.rpartition(", overrides ")[0] for text in row.get("overrides") or ())
+    replaced = [change for change in changes if ": " in change]
+    yield from replaced
+    fields = leaves(target) if can_record(previewed_key(row)) else ()
+    values = {readable(field): value_at(target, field) for field in fields}
+    for path in row.get("paths") or ():
+        if not any(change.startswith(f"{path}: ") for change in replaced):
+            yield f"{path}: set to {_shown(values[path])}" if path in values else path
 
 
 def overrides_of(status: Manifest) -> dict[Key, list[str]]:

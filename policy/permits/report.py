@@ -8,6 +8,7 @@ from apis.copyhold.duration import extended_seconds
 from apis.meta import RBAC, Manifest, Ref
 from policy.kube.timestamps import EARLIEST, LATEST, later, parse_time
 from policy.permits.access import access_of, namespaces_of
+from policy.permits.exceptions import changed_fields
 from policy.permits.excess import Excess, excess_of
 from policy.permits.fail_safe import without_timers
 from policy.permits.grantees import is_grantee
@@ -31,6 +32,7 @@ class Row:
     subjects: list[str]
     roles: list[str]
     objects: list[str]  # the targets other than roles and bindings
+    changes: list[str]  # the fields that it sets on existing objects, each after the name of its object
     risks: list[Risk]
     where: list[str]  # empty for the whole cluster
     reason: str
@@ -40,6 +42,12 @@ class Row:
     end: datetime | None
     planned_end: datetime | None
     findings: list[Excess]
+
+    @property
+    def access(self) -> list[str]:
+        """The roles, changes and objects for display. A changed object is named only with its fields."""
+        whole = [name for name in self.objects if not any(change.startswith(f"{name} ") for change in self.changes)]
+        return [*self.roles, *self.changes, *whole]
 
     @property
     def holders(self) -> list[str]:
@@ -70,6 +78,7 @@ def row_of(permit: Manifest) -> Row | None:
         subjects=sorted({str(grant["subject"]) for grant in grants}),
         roles=[str(role) for role, _ in access_of(permit).roles],
         objects=list(map(str, objects)),
+        changes=changed_fields(status),
         risks=risks_of(grants),
         where=list(map(str, namespaces_of(places))),
         reason=str(spec.get("reason") or ""),

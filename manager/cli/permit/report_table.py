@@ -20,7 +20,7 @@ def _cells(row: Row, trail: Trail) -> tuple[str, ...]:
     return (
         f"{row.namespace}/{row.name}",
         ", ".join(row.holders),
-        some(row.roles + row.objects) or "-",
+        some(row.access) or "-",
         some(row.where) or "(whole cluster)",
         ", ".join(row.approvers) or "(automatic)",
         format_time(row.start),

@@ -27,6 +27,7 @@ from apis.values import value_class
 from manager.dryrun.preview import DryRun, Preview, changes
 from manager.kube.interfaces import Cluster
 from manager.kube.resources import NAMESPACES
+from manager.permits.requester import is_authorized
 from manager.permits.snapshot.compare import with_returning_fields
 from manager.permits.snapshot.kinds import kinds_of
 from manager.permits.snapshot.layout import with_targets
@@ -34,7 +35,7 @@ from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planning.planner import Proposal, propose
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.permits.booking import after_their_end, awaits_revocation, ending_before, is_freed
-from policy.permits.exceptions import override_texts
+from policy.permits.exceptions import override_texts, read_permission
 from policy.permits.roles import BINDINGS, Binding
 from policy.plan.decide import Decision, Verb
 from policy.plan.messages.remedies import field_taken
@@ -138,7 +139,10 @@ async def _dry_run_rows(
         found = foreseen(decision, preview)
         if preview.result is None or not concerns_exception(decision, proposal.plan.owner):
             return found
-        texts = list(override_texts(decision, proposal.plan.owner, preview.result, plan_ctx.parent_of))
+        async with slots:
+            resource = await plan_ctx.reader.resource(preview.result["apiVersion"], preview.result["kind"])
+            may_read = await is_authorized(cluster, parent.object, read_permission(decision.key, resource.plural))
+        texts = list(override_texts(decision, proposal.plan.owner, preview.result, plan_ctx.parent_of, may_read=may_read))
         return found | {"overrides": texts} if texts else found
 
     async def at_start(decision: Decision) -> Manifest:

@@ -190,6 +190,7 @@ def test_a_forged_field_manager_makes_no_exception_of_a_request(permits):
 @pytest.mark.e2e
 def test_the_review_the_commands_and_a_metric_show_the_exception(permits, server, tmp_path):
     it = Baseline(permits)
+    it.stage.grant_user(permits.alice, [{"apiGroups": [""], "resources": ["resourcequotas"], "verbs": ["get"]}], permits.home)
     name, parent = given(permits, it.template)["metadata"]["name"], it.parent["metadata"]["name"]
     it.reports("Overridden")
 
@@ -200,6 +201,8 @@ def test_the_review_the_commands_and_a_metric_show_the_exception(permits, server
     change = f"pods: 10 to 50, overrides GlobalTenantResource {parent}"
     assert f"{change} At the end" in output(f"permit show {name} -n {permits.home}")
     assert change in output(f"status permit/{permits.home}/{name}")
+    for form in ("", "-o json", "-o csv"):
+        assert f"{permits.home}/quota .spec.hard.pods: 10 to 50" in output(f"permit report -n {permits.home} {form}")
     for line in (f"plan gtr/{parent}", f"explain resourcequota/quota -n {permits.home}", f"explain gtr/{parent}"):
         assert f"overridden by ResourcePermit {permits.home}/{name} until" in output(line), line
     explained = output(f"explain resourcequota/quota -n {permits.home}")
@@ -247,7 +250,7 @@ def test_a_replaced_value_of_another_client_returns_too(permits):
     template = it.offer("all", pods="50", secrets="70", services="30")
     with it.watching() as versions:
         first = given(permits, template)
-        assert ".spec.hard.secrets, overrides another client" in str(first["status"]["preview"])
+        assert ".spec.hard.secrets: (hidden) to 70, overrides another client" in str(first["status"]["preview"])
         it.render(quota(pods="10", services="30"))
         it.reports("Overridden")
         second = overlap(permits, it.manager, template, first)
