@@ -40,7 +40,7 @@ async def check_new_accounts(session: Session, planner: Planner, parents: Sequen
         if world.unknown or account.namespace in world.owner:
             whose = "may belong to a Tenant" if world.unknown else f"belongs to Tenant {world.owner[account.namespace]}"
             fault = f"namespace {account.namespace} {whose}, whose users could use ServiceAccount {account.name}"
-            remedy = f"omit that namespace, which puts the ServiceAccount into {ACCOUNTS_NAMESPACE}, or add --force"
+            remedy = f"use the namespace {ACCOUNTS_NAMESPACE}, which is the default, or add --force"
             raise Blocked(Reason.ACCOUNT_REFUSED, f"{parent}: spec.{account_field(parent)}: {fault}: {remedy}")
 
 

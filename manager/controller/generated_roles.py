@@ -9,7 +9,7 @@
 
 import asyncio
 from collections.abc import Callable
-from datetime import datetime, timedelta
+from datetime import datetime
 
 import structlog
 
@@ -31,6 +31,7 @@ from policy.rbac.generated import (
     FINALIZER,
     GRACE,
     PARENT_DELAY,
+    RETURN_DELAY,
     TENANT_LIMIT,
     awaits_parent,
     is_template,
@@ -40,6 +41,7 @@ from policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role, is_waiting
 from policy.rbac.root_binding import (
     ROLE_LIST,
     ROLE_NAMESPACES,
+    is_edited_away,
     is_replaced,
     main_binding,
     named_prune_role,
@@ -81,6 +83,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         self._noticed: dict[Key, tuple[str, datetime]] = {}  # the deleted ones, with their UIDs
         self._replaced: dict[Key, datetime] = {}  # when this replica first saw that
         self._served: dict[Key, str] = {}  # those whose parent this replica has seen, with their UIDs
+        self._ended: dict[Key, datetime] = {}  # when this replica first missed their parent
 
     def take(self, kind: str, event: Event) -> None:
         """Handle a watch event of a role or a binding. The cost does not depend on the number of roles."""
@@ -92,7 +95,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         was_waiting = self._is_waiting(key)
         roles = self._cache.roles_by_parent.setdefault(parent, set())
         if event.type == "DELETED":
-            for known in (self._cache.roles, self._noticed, self._replaced, self._served):
+            for known in (self._cache.roles, self._noticed, self._replaced, self._served, self._ended):
                 known.pop(key, None)
             roles.discard(key)
         else:
@@ -166,12 +169,15 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         """Whether a role ends with its parent, and that parent is deleted."""
         if self._is_cached(owner):
             self._served[key] = metadata["uid"]
+            self._ended.pop(key, None)
             return False
         if ENDS_WITH_PARENT not in metadata["annotations"]:
             return False
-        wait = parse_time(metadata["creationTimestamp"]) + PARENT_DELAY - self._now()
-        if self._served.get(key) != metadata["uid"] and wait > timedelta():
-            self.later(key, wait.total_seconds())
+        end = self._ended.setdefault(key, self._now()) + RETURN_DELAY
+        if self._served.get(key) != metadata["uid"]:
+            end = max(end, parse_time(metadata["creationTimestamp"]) + PARENT_DELAY)
+        if self._now() < end:
+            self.later(key, min((end - self._now()).total_seconds(), NEEDED_DELAY))
             return False
         if is_template(owner) and await self._checks.is_needed(key, owner):
             self.later(key, NEEDED_DELAY)
@@ -226,12 +232,14 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             return 0.0
 
         deleted = parse_time(metadata["deletionTimestamp"])
-        if awaits_parent(parent, deleted, self._now()):
+        # A revert cannot apply a role while it is being deleted, so one that an edit has replaced gets no grace.
+        grace_end = self._now() if is_edited_away(key, self._cache.roles) else deleted + GRACE
+        if awaits_parent(parent, grace_end, self._now()):
             return RECHECK_DELAY
         if is_prune_role(key) and not self._is_applied_again(key, deleted) and await self._checks.is_needed(key, owner):
             return NEEDED_DELAY
         # The cache may lag, or lack the parent's API group.
-        return RECHECK_DELAY if awaits_parent(await read_owner(self._cluster, owner), deleted, self._now()) else 0.0
+        return RECHECK_DELAY if awaits_parent(await read_owner(self._cluster, owner), grace_end, self._now()) else 0.0
 
     def _is_applied_again(self, key: Key, deleted: datetime) -> bool:
         """Whether an output has named a prune role after its deletion, as in a revert. It can be created only after its end."""

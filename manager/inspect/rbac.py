@@ -238,8 +238,8 @@ class _Builder:
             alternative = "omit --scope namespace"
         else:
             alternative = f"use a ServiceAccount in {ACCOUNTS_NAMESPACE}: set spec.{account_field(subject)} without a namespace"
-        fault = f"namespace {some(absent)} is not found, and the permissions there need a RoleBinding in it"
-        self._warn(subject, f"{fault}: apply the roles again after it is created, or {alternative}")
+        fault = f"its RoleBindings need namespace {some(absent)}, which the command has not found"
+        self._warn(subject, f"{fault}: if it is missing, apply the roles again after it is created, or {alternative}")
 
     async def _records(self, subject: Parent) -> tuple[Record, ...]:
         """The inventory of a parent, or those of the permits of a template."""

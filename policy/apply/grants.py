@@ -7,7 +7,7 @@ from apis.kind import Parent
 from apis.meta import Key, Manifest, text_at
 from policy.rbac.generated import LABELS, role_name, split_name
 from policy.rbac.permissions import WATCH_LABEL, Permission, permissions_of
-from policy.rbac.root_binding import has_list, listed_namespaces, listing, root_binding
+from policy.rbac.root_binding import has_list, is_edited_away, listed_namespaces, listing, root_binding
 from policy.tenancy import labels_of
 
 Objects = Mapping[Key, Manifest]
@@ -83,11 +83,12 @@ def interim_roles(live: Objects, wanted: Objects) -> dict[Key, Manifest]:
 
 
 def _kept(live: Objects, root: Manifest) -> list[Key]:
-    """The old objects without the bindings of a former ServiceAccount. A tenant could keep those by making the parent fail."""
+    """The current objects without those of a former ServiceAccount, which a tenant could keep by making the parent fail."""
     former = {
         (key.namespace, key.name) for key, each in live.items() if each.get("subjects", root["subjects"]) != root["subjects"]
     }
-    return [key for key in live if (key.namespace, key.name) not in former]  # a role and its binding share their entry
+    current = (key for key in live if not is_edited_away(key, live))
+    return [key for key in current if (key.namespace, key.name) not in former]  # a role and its binding share their entry
 
 
 def widened(live: Manifest | None, wanted: Manifest) -> Manifest:

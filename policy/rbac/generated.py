@@ -34,6 +34,9 @@ TENANT_LIMIT = timedelta(minutes=10)
 PARENT_DELAY = timedelta(hours=1)
 """How long a new role waits for its parent. A command and a restore both write the roles first."""
 
+RETURN_DELAY = timedelta(seconds=5)
+"""How long a role waits for a deleted parent to return, as in `kubectl replace --force`."""
+
 GRANT = "grant-"
 PRUNE = "prune-"
 WATCH = "watch-"
@@ -73,8 +76,8 @@ def split_name(name: str) -> tuple[str, str]:
     return found[1], found[2]
 
 
-def awaits_parent(parent: Parent | None, deleted: datetime, now: datetime) -> bool:
+def awaits_parent(parent: Parent | None, grace_end: datetime, now: datetime) -> bool:
     """Whether any deleted role of this parent must stay, because the parent is being deleted or may be in a moment."""
     if parent is None:
         return False
-    return parent.kind.finalizer in parent.finalizers if parent.deleting else now < deleted + GRACE
+    return parent.kind.finalizer in parent.finalizers if parent.deleting else now < grace_end

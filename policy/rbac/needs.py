@@ -323,7 +323,8 @@ class _Collector:
         computed.
         """
         planned = frozenset(self.found.permissions)
-        anywhere = self.outline.per_namespace and any(self._units(group) == EVERYWHERE for group in self.outline.groups)
+        reaches_all = self.outline.per_namespace and any(self._units(group) == EVERYWHERE for group in self.outline.groups)
+        anywhere = reaches_all and self.incomplete  # an old target may be from a spec that named only its namespace
         for record in (record for record in self.outline.records if record.resource):
             group, kind, namespace, name = record.key
             released = record.policy.deletion is Deletion.ORPHAN or not (record.created or record.pending)

@@ -122,6 +122,11 @@ def is_replaced(key: Key, roles: Roles) -> bool:
     return is_prune_role(key) and named_prune_role(main_binding(key), roles) != key.name
 
 
+def is_edited_away(key: Key, roles: Roles) -> bool:
+    """Whether a later output has replaced an object. A prune role also counts as replaced if its whole output is deleted."""
+    return _exists(root_binding(key), roles) and is_replaced(key, roles)
+
+
 def _is_listed(entry: str, root: Manifest, annotation: str) -> bool:
     return f",{entry}," in f",{text_at(root, 'metadata', 'annotations', annotation)},"
 

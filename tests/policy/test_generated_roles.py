@@ -6,7 +6,7 @@ import pytest
 
 from apis.copyhold.globaltenantresource import KIND as GLOBAL
 from apis.kind import EVERY, Parent, parents
-from policy.rbac.generated import TEMPLATES, awaits_parent, parent_of_role, role_name
+from policy.rbac.generated import GRACE, TEMPLATES, awaits_parent, parent_of_role, role_name
 
 DELETED = datetime(2026, 1, 1, tzinfo=UTC)
 
@@ -33,4 +33,4 @@ def test_the_name_of_a_role_identifies_its_parent(kind):
     ],
 )
 def test_a_deleted_role_stays_only_for_a_deleted_parent(owner, seconds, stays):
-    assert awaits_parent(owner, DELETED, DELETED + timedelta(seconds=seconds)) == stays
+    assert awaits_parent(owner, DELETED + GRACE, DELETED + timedelta(seconds=seconds)) == stays

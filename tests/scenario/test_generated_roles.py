@@ -12,6 +12,7 @@ from policy.findings.collect import findings
 from policy.kube.timestamps import format_time
 from policy.rbac.generated import ENDS_WITH_PARENT, FINALIZER, LABELS
 from policy.rbac.prune_roles import is_prune_role
+from policy.rbac.root_binding import is_replaced
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING
 from tests.support.embedded import beside
@@ -218,6 +219,24 @@ def test_a_role_that_ends_with_its_parent_waits_for_a_restore_of_that_parent(sta
     stage.gone(ending)
     manager.idle()
     stage.read(of_git)
+
+
+def test_a_replaced_role_is_not_left_in_deletion_where_a_revert_would_lose_it(stage):
+    manager = stage.manager()
+    space = stage.namespace("team")
+    parent, before = folder(stage, space, targets=[config_map("a")])
+    groups = [parent["spec"]["resources"][0] | {"targets": [config_map("b")]}]
+    apply_printed(
+        stage,
+        printed_rbac(
+            given=[ref(VERSION, parent["kind"], Ref.of(parent).name) | {"spec": parent["spec"] | {"resources": groups}}]
+        ),
+    )
+    grant = before[2]
+    eventually(lambda: is_replaced(Ref.of(grant).key, manager.controller.cache.roles))
+    manager.clock.forward(seconds=-3600)  # no grace ends from now on
+    stage.api.delete(grant).expect(200, 202)
+    stage.gone(grant)
 
 
 def test_a_named_namespace_may_be_created_later(stage):

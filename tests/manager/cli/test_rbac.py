@@ -79,7 +79,7 @@ CASES: dict[str, tuple[Manifest, set[str], str]] = {
     "copy by selector": (
         {"namespacedItems": [SECRET | {"namespace": "platform"}], "namespaceNames": {"include": ["a"]}},
         {f"a secrets[] {WRITE}", "platform secrets[] list"},
-        "namespace a is not found",
+        "need namespace a,",
     ),
     "context in each namespace": (
         {"targets": [MAP], "context": {"resources": [SECRET | {"index": "s", "name": "{{ tenant.metadata.name }}"}]}},
@@ -212,7 +212,7 @@ def test_only_an_account_that_no_team_can_use_gets_more_than_the_parent_names(ac
     targets = [ref("v1", "Namespace", "new"), ref("v1", "ConfigMap", "a", "new")]
     found = printed_rbac(f"--scope={scope}", given=[gtr({"targets": targets}, scope="None", serviceAccount=account)])
     assert found.grants == {f"all namespaces[new] {WRITE}", f"{place} configmaps[a] {WRITE}"}
-    assert ("namespace new is not found" in found.warnings) == (place == "new")
+    assert ("need namespace new," in found.warnings) == (place == "new")
     assert {each["kind"] for each in found.objects if Ref.of(each).namespace == "new"} <= {"RoleBinding"}
     assert Ref.of(found.objects[-1]).namespace == account.get("namespace", "copyhold-accounts")
 
@@ -270,8 +270,8 @@ def test_the_enum_of_a_parameter_limits_a_permit_template() -> None:
 def test_a_recorded_target_can_still_be_pruned() -> None:
     parent, old = gtr({"targets": [MAP]}), ref("v1", "Secret", "old", "shop")
     for created, verbs in ((True, "get,patch,delete"), (False, "get,patch")):
-        found = printed_rbac(given=[with_record(parent, old, "secrets", created=created)])
-        assert (found.grants, found.warnings) == ({f"all configmaps[a] {WRITE}", f"all secrets[old] {verbs}"}, "")
+        found = printed_rbac(given=[with_record(parent, old, "secrets", created=created), ref("v1", "Namespace", "shop")])
+        assert (found.grants, found.warnings) == ({f"all configmaps[a] {WRITE}", f"shop secrets[old] {verbs}"}, "")
     assert "targets that an edit has removed" in printed_rbac(given=[parent]).warnings
     large = parent | {"metadata": {"name": "app", "uid": "u"}, "status": {"records": {"shards": [{"name": "x"}]}}}
     assert "its inventory is not read" in printed_rbac(given=[large]).warnings

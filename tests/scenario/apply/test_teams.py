@@ -171,6 +171,8 @@ def test_the_roles_of_apply_end_with_a_parent_that_kubectl_deletes(stage, admin)
     parent = platform_parent(stage, space, A)
     admin.run("apply --yes", parent)
     stage.delete(parent)
+    stage.ready(stage.create(parent))  # as in `kubectl replace --force`
+    stage.delete(parent)
     eventually(lambda: generated(stage) == [])
     stage.api.get(config_map("a", None, space)).expect(404)
 
