@@ -33,15 +33,6 @@ async def by_another_authorizer(cluster: Cluster, permit: Manifest, user: Manife
     return bool(status.get("allowed")) and not status.get("reason", "").startswith("RBAC:")
 
 
-async def is_authorized(cluster: Cluster, permit: Manifest, attributes: Manifest) -> bool:
-    """Whether the requester has a permission now, from any source."""
-    requester = permit["spec"].get("requester")
-    if not requester:
-        return False
-    user = {"username": requester["name"], "groups": requester.get("groups")}
-    return bool((await access_review(cluster, user, attributes)).get("allowed"))
-
-
 async def access_review(cluster: Cluster, user: Manifest, attributes: Manifest) -> Manifest:
     """The status of a SubjectAccessReview for a `userInfo`."""
     identity = {field: user[field] for field in ("uid", "groups", "extra") if user.get(field)}

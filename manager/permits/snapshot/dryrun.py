@@ -26,8 +26,8 @@ from apis.reasons import Reason
 from apis.values import value_class
 from manager.dryrun.preview import DryRun, Preview, changes
 from manager.kube.interfaces import Cluster
+from manager.kube.permissions import review_status
 from manager.kube.resources import NAMESPACES
-from manager.permits.requester import is_authorized
 from manager.permits.snapshot.compare import with_returning_fields
 from manager.permits.snapshot.kinds import kinds_of
 from manager.permits.snapshot.layout import with_targets
@@ -141,7 +141,7 @@ async def _dry_run_rows(
             return found
         async with slots:
             resource = await plan_ctx.reader.resource(preview.result["apiVersion"], preview.result["kind"])
-            may_read = await is_authorized(cluster, parent.object, read_permission(decision.key, resource.plural))
+            may_read = await _may_requester(cluster, parent, read_permission(decision.key, resource.plural))
         texts = list(override_texts(decision, proposal.plan.owner, preview.result, plan_ctx.parent_of, may_read=may_read))
         return found | {"overrides": texts} if texts else found
 
@@ -162,6 +162,14 @@ async def _dry_run_rows(
         if isinstance(answer, BaseException):
             raise answer
     return {decision.key: answer for decision, answer in zip(decisions, answers, strict=True) if isinstance(answer, dict)}
+
+
+async def _may_requester(cluster: Cluster, permit: Parent, attributes: Manifest) -> bool:
+    requester = permit.object["spec"].get("requester")
+    if not requester:
+        return False
+    spec = {"user": requester["name"], "groups": requester.get("groups") or [], "resourceAttributes": attributes}
+    return bool((await review_status(cluster, spec)).get("allowed"))
 
 
 def _role_of_new_binding(decision: Decision) -> Key | None:
