@@ -85,14 +85,14 @@ def test_an_update_does_not_end_the_access_of_an_active_permit(
 
 @pytest.mark.e2e
 @pytest.mark.parametrize("replaced", [False, True])
-def test_a_restored_namespace_loses_only_the_label_of_the_permit(permits: Permits, search: Search, replaced: bool) -> None:
+def test_a_restored_namespace_gets_its_labels_from_before_the_permit(permits: Permits, search: Search, replaced: bool) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
     namespace = ref("v1", "Namespace", stage.name("debug"))
     namespace["metadata"]["labels"] = {"team": "solar"}
-    before = stage.create(namespace)["metadata"]["labels"]
     if replaced:
-        stage.api.merge_patch(namespace, {"metadata": {"labels": {"pod-security.kubernetes.io/enforce": "baseline"}}}).expect(200)
+        namespace["metadata"]["labels"]["pod-security.kubernetes.io/enforce"] = "baseline"
+    before = stage.create(namespace)["metadata"]["labels"]
     wanted = ref("v1", "Namespace", stage.name("debug"))
     wanted["metadata"]["labels"] = {"team": "solar", "pod-security.kubernetes.io/enforce": "privileged"}
     _, saved = backup(
