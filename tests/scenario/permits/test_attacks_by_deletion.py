@@ -29,7 +29,7 @@ def soon() -> str:
 
 def created(permits: Permits) -> Manifest:
     """A permit that cannot be rendered."""
-    template = permits.template("created", {"targets": [ref("v1", "Namespace", "seized")]}, keepFor="1h")
+    template = permits.template("created", {"targets": [ref("v1", "ConfigMap", "seized", "kube-system")]}, keepFor="1h")
     return permits.asked(template, "Created")
 
 
@@ -277,7 +277,7 @@ def test_webhook_outage_refuses_requests_and_permits_still_end_on_time(permits: 
     brief = active(permits, permits.template("brief", config_map("brief"), maxDuration="30m"))
     later = permits.asked(permits.template("later", config_map("later"), maxDuration="30m"), startTime=soon())
     permits.approve(later)
-    stuck = permits.asked(permits.template("stuck", {"targets": [ref("v1", "Namespace", "seized")]}), "Created")
+    stuck = permits.asked(permits.template("stuck", {"targets": [ref("v1", "ConfigMap", "seized", "kube-system")]}), "Created")
     outage.begin()
 
     for reply in (

@@ -106,7 +106,7 @@ def test_unapproved_permit_cannot_be_activated(permits: Permits) -> None:
 def test_requester_can_delete_an_undecided_permit(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
-    broken = permits.template("broken", {"template": "{{ params.absent }}"})
+    broken = permits.template("broken", {"template": "{{ namespace.metadata.labels.absent }}"})
     stuck = permits.asked(broken, phase="Created")
     waiting = permits.asked(permits.template())
     for permit in (stuck, waiting):
@@ -185,7 +185,7 @@ def test_no_permit_blocks_the_deletion_of_its_namespace(permits: Permits) -> Non
 @pytest.mark.parametrize(
     ("group", "reason", "says"),
     [
-        pytest.param({"template": "{{ params.absent }}"}, "TemplateRenderingFailed", "absent", id="render"),
+        pytest.param({"template": "{{ namespace.metadata.labels.absent }}"}, "TemplateRenderingFailed", "absent", id="render"),
         pytest.param(
             {
                 "targets": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "temporary"}}],
@@ -218,7 +218,7 @@ def test_render_failure_is_reported_without_a_partial_preview(permits: Permits, 
 def test_permit_continues_after_its_template_is_fixed(permits: Permits) -> None:
     stage = permits.stage
     stage.manager(permits=True)
-    template = permits.template("broken", {"template": "{{ params.absent }}"})
+    template = permits.template("broken", {"template": "{{ namespace.metadata.labels.absent }}"})
     permit = permits.asked(template, phase="Created")
     stage.becomes(permit, lambda live: said(live)[0] == "TemplateRenderingFailed")
     stage.edit(template, resources=[config_map()])
