@@ -8,7 +8,7 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest, text_at
 from policy.kube.timestamps import parse_time
 from policy.permits.actors import same
-from policy.permits.extension import ended_early
+from policy.permits.extension import data_keys, ended_early
 from policy.permits.grants import ALL, ANYBODY, overlaps
 from policy.permits.parameters import strings_in_params
 from policy.permits.schedule import ENDED, GIVING, UNDECIDED
@@ -124,4 +124,7 @@ def _warning(other: Manifest, shared: str) -> str:
     else:
         start = text_at(other, "status", "request", "startTime")
         state = f"is approved{f' to start at {start}' if start else ''} and will grant"
-    return f"ResourcePermit {namespace}/{name} {state} {shared}: end it with `copyhold permit expire {name} -n {namespace}`"
+    remedy = f"end it with `copyhold permit expire {name} -n {namespace}`"
+    if data := data_keys(other["status"]):
+        remedy += f", but only if you no longer need the data in {some([str(key) for key in data])}, which its end can delete"
+    return f"ResourcePermit {namespace}/{name} {state} {shared}: {remedy}"

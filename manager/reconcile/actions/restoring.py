@@ -1,33 +1,48 @@
 """Ends an exception before its permit releases the object: each overridden field gets its earlier value in one write."""
 
-from contextlib import suppress
 from dataclasses import replace
 
 import orjson
 
 from apis.meta import Manifest
-from apis.problems import Invalid
+from apis.problems import Blocked, Invalid, Rejected
+from apis.reasons import Reason
 from manager.kube.interfaces import Cluster
 from manager.reconcile.applying.ssa import actor_for, check_unchanged, patch, proof_for, read, resource_for, version_for
 from policy.plan.decide import Decision, Owner
+from policy.plan.messages.failures import some
 from policy.plan.ownership.exceptions import overridable
 from policy.plan.writing.overrides import restoration, restoring_patch
+from policy.removal.left_behind import release_command
 from policy.ssa.ownership import observe
+
+_CLAIM = ("", "PersistentVolumeClaim")
 
 
 async def restore(cluster: Cluster, owner: Owner, decision: Decision) -> Decision:
-    """Returns the decision for the restored object."""
+    """Returns the decision for the restored object. Raises Blocked if the earlier values have become invalid."""
     live = decision.item.live
     if live is None or not any(hold.has_baseline for hold in live.holdings):
         return decision
     parents = [] if owner.local else overridable(decision.key, live)
-    with suppress(Invalid):  # a claim cannot shrink, for example; the permit must still end, and the parent reports the field
+    try:
         for parent in parents:
             decision = await _return_fields(cluster, owner, decision, parent.manager)
         if mine := live.held_by(owner.manager):
             operations = restoring_patch(decision.item, await _read_unchanged(cluster, owner, decision), mine)
             decision = await patch(cluster, owner, decision, operations) or decision
+    except Invalid as problem:
+        if decision.key[:2] != _CLAIM:  # a claim cannot shrink, and its size cannot be released either
+            raise _unrestored(decision, problem) from None  # the server's message may quote the content
     return decision
+
+
+def _unrestored(decision: Decision, problem: Invalid) -> Blocked:
+    """A release would remove the fields, such as a limit. The permit therefore keeps them, and reports that."""
+    fields = f" because of {some(sorted(problem.fields))}" if isinstance(problem, Rejected) and problem.fields else ""
+    by_hand = f"run `{release_command(decision.key)} --force` and edit the object"
+    message = f"the API server rejects the earlier values{fields}: undo the change that needs the permit's values, or {by_hand}"
+    return Blocked(Reason.UNRESOLVED, message)
 
 
 async def _return_fields(cluster: Cluster, owner: Owner, decision: Decision, manager: str) -> Decision:

@@ -28,6 +28,7 @@ from policy.ssa.baseline_values import (
 )
 from policy.ssa.entries import entries_of, pinned
 from policy.ssa.field_sets import Fields, fields_of, readable
+from policy.ssa.list_order import in_live_order
 from policy.ssa.overriding import changed_fields
 from policy.ssa.ownership import Holding, Live, summarize
 from policy.ssa.payload import Desired
@@ -55,6 +56,7 @@ def with_exception(writing: PreparedApply, owner: Owner, found: Manifest) -> Pre
     item = writing.decision.item
     assert item.desired is not None  # noqa: S101 - only desired targets are applied
     if owner.temporary:
+        writing = replace(writing, body=in_live_order(writing.body, found))
         values = _replaced_values(item, item.desired, owner, found)
         if item.live is None or item.live.held_by(owner.manager) is None:
             _check_alone(item, found, frozenset(field for _, field in values))

@@ -30,6 +30,12 @@ def test_a_warning_names_the_permit_its_end_and_the_command() -> None:
     ]
 
 
+def test_a_warning_names_the_data_that_the_command_deletes() -> None:
+    sandbox = [{"targets": [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "sandbox-b"}}]}]
+    (warning,) = overlap_warnings(one("a", Phase.EXPIRED), [one("b", Phase.ACTIVE, request={"resources": sandbox})], NOW)
+    assert "the data in Namespace sandbox-b" in warning
+
+
 @pytest.mark.parametrize("phase", [None, *Phase])
 def test_only_a_permit_that_needs_no_further_decision_counts(phase: Phase | None) -> None:
     warned = overlap_warnings(one("a", Phase.EXPIRED), [one("b", phase)], NOW)

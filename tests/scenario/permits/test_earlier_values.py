@@ -8,13 +8,14 @@ from apis.meta import OVERRIDDEN_PREFIX
 from policy.permits.exceptions import lost_values
 from policy.ssa.origin import PERMIT_MANAGER
 from policy.ssa.ownership import entry_of
-from tests.scenario.permits.actions import expire, given, pass_time
+from tests.scenario.permits.actions import expire, given, pass_time, said
 from tests.scenario.permits.test_exceptions import FORCED, Baseline, quota
 from tests.scenario.permits.test_follow_up_targets import TERMS, ends, overlap
 from tests.support.api import eventually, ref
 from tests.support.faults import Faulty
 from tests.support.permits import role_binding
 from tests.support.rbac import allowed
+from tests.support.servers import REAL
 from tests.support.stage import config_map, group
 
 ENFORCE = "pod-security.kubernetes.io/enforce"
@@ -200,3 +201,64 @@ def test_the_values_of_an_object_without_managed_fields_return(permits):
     stage.manager(permits=True)
     expire(permits, given(permits, offer(permits, quota(pods="50", secrets="7"))))
     assert limits(permits) == {"pods": "10"}
+
+
+def deployment(permits, *containers, **spec):
+    return ref("apps/v1", "Deployment", "web", permits.home) | {
+        "spec": {"template": {"spec": {"containers": list(containers)}}, **spec}
+    }
+
+
+def deployed(permits, *containers):
+    """A Deployment that Helm has applied, without Pods."""
+    web = deployment(permits, *containers, replicas=0, selector={"matchLabels": {"app": "web"}})
+    web["spec"]["template"]["metadata"] = {"labels": {"app": "web"}}
+    return permits.stage.api.apply(web, manager="helm").expect(201).body
+
+
+def env(**values):
+    return [{"name": name, "value": value} for name, value in values.items()]
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_lists_keep_their_order(permits):
+    """A variable can refer only to earlier ones."""
+    main = {"name": "main", "image": "a", "env": env(HOST="db", URL="$(HOST)/x", LOG="info")}
+    before = deployed(permits, main, {"name": "side", "image": "a"})
+    permits.stage.manager(permits=True)
+    changes = {"name": "side", "image": "b"}, {"name": "main", "env": env(LOG="debug", NEW="1", HOST="replica")}
+    expire(permits, given(permits, offer(permits, deployment(permits, *changes))))
+    assert permits.stage.read(before)["spec"] == before["spec"]
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_a_value_that_cannot_return_is_reported(permits):
+    stage = permits.stage
+    stage.create(settings := config_map("settings", {"level": "info"}, permits.home))
+    stage.manager(permits=True)
+    permit = given(permits, offer(permits, config_map("settings", {"level": "debug"}), protect=False))
+    stage.api.merge_patch(settings, {"immutable": True}).expect(200)
+    permits.patch(permit, phase="Expired").expect(200)
+    assert "rejects the earlier values" in said(stage.becomes(permit, lambda live: said(live)[0] == "RevocationIncomplete"))[1]
+    assert stage.read(settings)["data"] == {"level": "debug"}
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+@pytest.mark.parametrize("server", [REAL], indirect=True)
+def test_a_limit_that_a_request_needs_stays_and_returns_after_that_request(permits):
+    def memory(field, value):
+        return deployment(permits, {"name": "main", "resources": {field: {"memory": value}}})
+
+    stage = permits.stage
+    before = deployed(permits, {"name": "main", "image": "a", "resources": {"limits": {"memory": "1Gi"}}})
+    stage.manager(permits=True)
+    permit = given(permits, offer(permits, memory("limits", "4Gi"), protect=False))
+    stage.api.apply(memory("requests", "3Gi"), manager="team").expect(200)
+    permits.patch(permit, phase="Expired").expect(200)
+    stage.becomes(permit, lambda live: said(live)[0] == "RevocationIncomplete")
+    assert "4Gi" in str(stage.read(before)["spec"])
+    stage.api.apply(deployment(permits, {"name": "main"}), manager="team").expect(200)
+    stage.becomes(before, lambda live: live["spec"] == before["spec"])
