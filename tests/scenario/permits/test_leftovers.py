@@ -15,6 +15,7 @@ from policy.ssa.payload import SERVER_SET
 from policy.ssa.permit_marks import permit_marks
 from tests.scenario.permits.actions import MAPS, clerk, expire, given, strip, target
 from tests.scenario.permits.tampering import without_bind
+from tests.scenario.permits.test_follow_up_targets import TERMS, overlap
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller import RunningController, Sent
 from tests.support.ownership import holders, manager_of, marks
@@ -179,10 +180,12 @@ def test_an_adopted_or_orphaned_leftover_is_not_deleted(
 def test_a_leftover_that_an_existing_permit_continues_stays_until_that_permit_ends(permits: Permits, search: Search) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
-    template = permits.template("viewer", group(binding(permits)), keepFor="1h")
-    first, second = given(permits, permits.template("first", group(binding(permits)))), given(permits, template)
+    template = permits.template("viewer", group(binding(permits)), **TERMS)
+    first = given(permits, template)
+    second = overlap(permits, manager, template, first)
     before = stage.read(binding(permits))
     force_away(permits, manager, first)
+    manager.clock.forward(minutes=5)
     search.start(manager)
     after = stage.becomes(before, lambda live: holders(live) == {manager_of(second)})
     assert after["metadata"]["uid"] == before["metadata"]["uid"]
