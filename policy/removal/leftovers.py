@@ -78,7 +78,7 @@ def decide_leftover(
 
     if permit.orphan or item.successor:
         return Decision(item, Verb.ORPHAN, Reason.NOT_WANTED)
-    if permit.added:
+    if permit.has_record:
         return Decision(item, Verb.RELEASE, Reason.RESTORED)
     if stays:
         return Decision(item, Verb.CONFLICT, Reason.UNRESOLVED, UNKNOWN_FIELDS)

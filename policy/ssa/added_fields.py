@@ -1,157 +1,144 @@
-"""Records the fields that a permit adds to an adopted object, so that they can be removed after a restore without managedFields.
+"""Finds the fields that end with a permit on an adopted object: all that its record of earlier values names.
 
-    added-fields.copyhold.dev/<uid>: {"v1":[["data"],["data","debug"]]}
-
-The annotation has the API version and the paths. It is written only if removing these paths has the effect of a release.
-A replaced value therefore counts as added, and returns if `baseline_values.py` has recorded it.
+managedFields cannot tell. Admission lets any user apply the present value of a protected field, and a restore may lose them.
 """
 
-from collections.abc import Iterator
+from collections.abc import Collection
 from functools import reduce
-from typing import Any
 
-import orjson
-
-from apis.meta import ADDED_PREFIX, Manifest, Ref, text_at
+from apis.meta import ADDED_PREFIX, OVERRIDDEN_PREFIX, Manifest, Ref
 from policy.kube import velero
-from policy.ssa.baseline_values import permit_values
-from policy.ssa.entries import UNKNOWN, Entries, below, entries_of, is_own, pinned, replacing, revoked
-from policy.ssa.fields import Path, at
-from policy.ssa.ownership import own_marks, pointer
-from policy.ssa.payload import annotated, stands
+from policy.ssa import released_records
+from policy.ssa.baseline_values import (
+    ABSENT,
+    VERSION,
+    Values,
+    differences,
+    owned_fields,
+    stored_record,
+    value_at,
+    with_record,
+    with_values,
+)
+from policy.ssa.entries import UNKNOWN, Entries, below, entries_of, is_own, own_entry, pinned, replacing, revoked
+from policy.ssa.field_sets import Field, Fields, fields_of, with_ancestors, within
+from policy.ssa.origin import PERMIT_MANAGER
+from policy.ssa.ownership import Holding, entry_of, own_marks, pointer
 from policy.ssa.permit_marks import PermitMarks, permit_marks
-from policy.ssa.writers import WIPED
-
-MAX_BYTES = 16 * 1024
-"""All annotations of an object share 256 KiB."""
+from policy.ssa.transfer import Transfer, inherited
+from policy.ssa.writers import WIPED, without_marks
 
 
-def recorded_paths(permit: PermitMarks, api_version: str) -> set[Path] | None:
-    """The fields that a permit has added. None if they are not known for this API version."""
-    return _parsed(permit.added, api_version)
+def with_added_fields(body: Manifest, uid: str, before: Manifest, after: Manifest) -> Manifest:
+    """The apply of the permit `uid` with its complete record. `after` is from a dry run, which knows the keys of lists."""
+    values = stored_record(body, uid)
+    applied = with_ancestors(without_marks(_applied(after, uid)))
+    permits = _permits(before).values()
+    temporary = frozenset().union(*(_recorded(before, permit.uid) for permit in permits))
+
+    def ends(field: Field) -> bool:
+        if field in temporary or value_at(before, field) is None:
+            return True
+        return field not in containers and value_at(before, field) != value_at(after, field)
+
+    containers = _containers(applied)
+    added = frozenset(filter(ends, applied)) - {field for _, field in values}
+    entries = [field for field in added if _is_entry(field)]
+    values |= {(ABSENT, field): None for field in added if not within([field[:-1]], entries)}
+    if all(_complete_record(before, permit) is not None for permit in permits):
+        values[VERSION] = before["apiVersion"]
+    return with_record(body, uid, values)
 
 
-def recorded_fields(found: Manifest, uid: str) -> set[Path]:
-    """The record of the permit `uid`, as paths in a field set."""
-    record = text_at(found, "metadata", "annotations", f"{ADDED_PREFIX}{uid}")
-    return set(map(_keys, _parsed(record, found["apiVersion"]) or ()))
+def ending_fields(found: Manifest, permit: Holding, parents: Collection[Holding]) -> Fields:
+    """The fields that a permit has added or replaced, and that none of the other `parents` owns."""
+    recorded = _recorded(found, permit.parent)
+    entries = filter(_is_entry, recorded)
+    owned = owned_fields(found, [permit])
+    return ((owned & recorded) | within(owned, entries)) - with_ancestors(owned_fields(found, parents))
 
 
-def _parsed(record: str, api_version: str) -> set[Path] | None:
-    try:
-        return {tuple(path) for path in orjson.loads(record)[api_version]}
-    except (ValueError, KeyError, TypeError):
-        return None
-
-
-def with_added_fields(manifest: Manifest, found: Manifest, uid: str, *, adopting: bool) -> Manifest:
-    """The manifest with the annotation of the permit `uid`. It is unchanged if the added fields cannot be recorded."""
-    api_version = manifest["apiVersion"]
-    permits = _permits(found)
-    if not adopting and uid not in permits:  # its earlier apply cannot be told from the object's own fields
-        return manifest
-
-    temporary: set[Path] = set()
-    for permit in permits.values():
-        paths = recorded_paths(permit, api_version)
-        if paths is None:
-            return manifest
-        temporary |= paths
-
-    added = []
-    for path, value in _fields(manifest):
-        if at(found, path) is None or path in temporary:
-            added.append(path)
-        elif _replaces(found, path, value):
-            if not _is_one_field(found, path):
-                return manifest
-            added.append(path)
-
-    record = orjson.dumps({api_version: sorted(added)})
-    if len(record) > MAX_BYTES:
-        return manifest
-    return annotated(manifest, f"{ADDED_PREFIX}{uid}", record.decode())
+def without_later_owners(found: Manifest, permit: Holding, parents: Collection[Holding]) -> Manifest:
+    """The object in which a permit alone owns what it has added, apart from the fields of the other `parents`."""
+    ending = ending_fields(found, permit, parents)
+    list_entries = [field for field in ending if _is_entry(field)]  # with their defaults
+    transfer = Transfer(lambda entry: ending | within(fields_of(entry), list_entries), from_subresources=True)
+    return inherited(found, own_entry(permit.manager, found["apiVersion"]), transfer)
 
 
 def removal_patch(found: Manifest, uid: str) -> list[Manifest] | None:
-    """The JSON patch that removes a permit's added fields, labels and annotations. None if an administrator must decide.
+    """The JSON patch that ends a permit without its managedFields entry. None if an administrator must decide.
 
-    A field stays if another client owns it. A map stays unless it becomes empty.
+    A field stays if another client owns it. A map or a list stays unless it becomes empty.
     """
     permit = _permits(found).get(uid)
-    paths = None if permit is None else recorded_paths(permit, found["apiVersion"])
-    if permit is None or paths is None:
+    fields = None if permit is None else _complete_record(found, permit)
+    if permit is None or fields is None:
+        return None
+    containers = _containers(fields)
+    if any(_is_merged_list(found, field) for field in fields - containers):  # other clients may have added entries
         return None
 
     entries = [entry for entry in entries_of(found) if not is_own(entry, permit.manager)]
     restores = [entry for entry in entries if _is_from_restore(entry, uid)]
     clients = [entry for entry in entries if entry not in restores]
-    if any(_is_merged_list(found, path) for path in paths):  # other clients may have added entries
-        return None
+    earlier = {field: value for (_, field), value in stored_record(found, uid).items() if value is not None}
+    ended = found
+    for field in sorted(fields, reverse=True):  # the keys of a map come before the map
+        has_other_keys = field in containers and bool(value_at(ended, field))
+        if not has_other_keys and not _owns(clients, field):
+            ended = with_values(ended, {field: earlier.get(field)})
 
-    removed = own_marks(found["metadata"], uid)
-    for path in sorted(paths, reverse=True):  # the keys of a map come before the map
-        value = at(found, path)
-        has_other_keys = isinstance(value, dict) and any((*path, key) not in removed for key in value)
-        if has_other_keys or not stands(found, path):
-            continue
-        if not _owns(clients, path):
-            removed.append(path)
+    restores = reduce(revoked, fields - containers, restores)  # a field that a later permit shares must not outlive that one
+    marks = [{"op": "remove", "path": pointer(path)} for path in own_marks(found["metadata"], uid)]
+    return pinned(found, [*marks, *differences(found, ended), *replacing(found, [*clients, *restores])])
 
-    # A field that a later permit shares must not outlive that permit.
-    values = (_keys(path) for path in paths if not isinstance(at(found, path), dict))
-    restores = reduce(revoked, values, restores)
-    earlier = permit_values(found, uid)
-    operations = [
-        {"path": pointer(path)} | ({"op": "add", "value": earlier[_keys(path)]} if _keys(path) in earlier else {"op": "remove"})
-        for path in removed
-    ]
-    return pinned(found, [*operations, *replacing(found, [*clients, *restores])])
+
+def _recorded(found: Manifest, uid: str) -> Fields:
+    """The fields in a permit's record, in the form of any release."""
+    if (shared := released_records.shared_fields(found, uid)) is not None and (applied := _applied(found, uid)):
+        return applied - shared
+    return _fields(stored_record(found, uid)) | (released_records.added_fields(found, uid) or frozenset())
+
+
+def _complete_record(found: Manifest, permit: PermitMarks) -> Fields | None:
+    """The fields in a permit's record, if it is known to name all of them for this API version."""
+    if permit.amended:
+        return released_records.added_fields(found, permit.uid)
+    values = stored_record(found, permit.uid)
+    return _fields(values) if values.get(VERSION) == found["apiVersion"] else None
+
+
+def _fields(values: Values) -> Fields:
+    return frozenset(field for _, field in values.keys() - {VERSION})
+
+
+def _applied(found: Manifest, uid: str) -> Fields:
+    return fields_of({"fieldsV1": entry_of(found, f"{PERMIT_MANAGER}{uid}")})
 
 
 def _permits(found: Manifest) -> dict[str, PermitMarks]:
     return {permit.uid: permit for permit in permit_marks(Ref.of(found).key, found["metadata"])}
 
 
-def _fields(content: Manifest, parent: Path = ()) -> Iterator[tuple[Path, Any]]:
-    """Each map and each value with its path. A list is one value."""
-    for key, value in content.items():
-        yield (*parent, key), value
-        if isinstance(value, dict):
-            yield from _fields(value, (*parent, key))
+def _containers(fields: Fields) -> Fields:
+    return with_ancestors(field[:-1] for field in fields)
 
 
-def _replaces(found: Manifest, path: Path, value: Any) -> bool:
-    """Whether applying a value overwrites the live one. An atomic map, such as a selector, loses the keys that are omitted."""
-    live = at(found, path)
-    if not (isinstance(value, dict) and isinstance(live, dict)):
-        return bool(value != live)
-    merges_keys = path[0] == "metadata" or any(below(entry, _keys(path)) for entry in entries_of(found))
-    return not merges_keys and bool(live.keys() - value.keys())
+def _is_entry(field: Field) -> bool:
+    return field[-1].startswith("k:")
 
 
-def _is_one_field(found: Manifest, path: Path) -> bool:
-    """Whether the live value is a scalar, or a list that its managedFields show to be atomic."""
-    live = at(found, path)
-    if isinstance(live, list):
-        return _owns(entries_of(found), path) and not _is_merged_list(found, path)
-    return not isinstance(live, dict)
+def _owns(entries: Entries, field: Field) -> bool:
+    return any(below(entry, field) is not None for entry in entries)
 
 
-def _keys(path: Path) -> Path:
-    return tuple(f"f:{key}" for key in path)
-
-
-def _owns(entries: Entries, path: Path) -> bool:
-    return any(below(entry, _keys(path)) is not None for entry in entries)
-
-
-def _is_merged_list(found: Manifest, path: Path) -> bool:
+def _is_merged_list(found: Manifest, field: Field) -> bool:
     """Whether the API server tracks the entries of a list separately."""
-    return isinstance(at(found, path), list) and any(below(entry, _keys(path)) for entry in entries_of(found))
+    return isinstance(value_at(found, field), list) and any(below(entry, field) for entry in entries_of(found))
 
 
 def _is_from_restore(entry: Manifest, uid: str) -> bool:
     """Whether an entry owns its fields only because of a restore, or a loss of managedFields."""
-    wrote_record = _owns([entry], ("metadata", "annotations", f"{ADDED_PREFIX}{uid}"))
-    return wrote_record or entry.get("manager") in (WIPED, UNKNOWN, velero.FIELD_MANAGER)
+    records = (("f:metadata", "f:annotations", f"f:{prefix}{uid}") for prefix in (OVERRIDDEN_PREFIX, ADDED_PREFIX))
+    return any(_owns([entry], record) for record in records) or entry.get("manager") in (WIPED, UNKNOWN, velero.FIELD_MANAGER)

@@ -1,10 +1,11 @@
-"""Stores on a target the earlier values of the fields that a permit overrides, so that the permit's end needs only the object.
+"""Stores on a target the earlier values of the fields that a permit sets, so that the permit's end needs only the object.
 
-    overridden.copyhold.dev/<uid>: [["<the parent's UID>", ["f:spec", "f:hard", "f:pods"], "10"]]
+    overridden.copyhold.dev/<uid>: [["<the parent's UID>", ["f:spec", "f:hard", "f:pods"], "10"], ["", ["f:spec", "f:x"], null]]
 
 The permit records the values that it replaces. The parent records those that it leaves out of an apply, and its record wins.
 The value null means that the parent no longer renders the field.
-Any other client is recorded as `<operation>/<field manager>`. A record counts only if admission guards it.
+Any other client is recorded as `<operation>/<field manager>`. A field has no writer if it has no value to return to.
+A record counts only if admission guards it.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -23,6 +24,12 @@ from policy.ssa.transfer import rendered
 
 Values = dict[tuple[str, Field], Any]
 """By the parent's UID or the client, and the field."""
+
+ABSENT = ""
+"""The writer of a field that the object lacked, or whose value must not be stored."""
+
+VERSION = (ABSENT, ("f:apiVersion",))
+"""The key of the API version. A record has it if it names every field that ends with the permit."""
 
 _NO_OWNER = "Update/"
 
@@ -49,6 +56,14 @@ def unowned_values(found: Manifest, manifest: Manifest) -> Values:
     if _guarded_uids(found):  # after a loss of managedFields, an equal value can be that of a permit
         unowned = frozenset(field for field in unowned if value_at(found, field) != value_at(manifest, field))
     return {(_NO_OWNER, field): value_at(found, field) for field in unowned}
+
+
+def unrecorded_values(found: Manifest, manifest: Manifest, manager: str) -> Values:
+    """The values of a permit that has lost its record, as in `kubectl replace`. The client has written them, so they stay."""
+    if manager.rpartition("/")[2] in _guarded_uids(found):
+        return {}
+    applied = rendered(fields_of({"fieldsV1": entry_of(found, manager)}), manifest)
+    return {(_NO_OWNER, field): value_at(found, field) for field in applied - with_ancestors(field[:-1] for field in applied)}
 
 
 def leaves(manifest: Manifest) -> Fields:
@@ -110,8 +125,8 @@ def recorded_values(found: Manifest, holdings: Iterable[Holding], fields: Fields
     values: Values = {}
     for hold in holdings:
         if hold.has_baseline and (hold.parent in guarded or _is_protected_by(found, hold)):
-            values |= _parsed(text_at(found, "metadata", "annotations", f"{OVERRIDDEN_PREFIX}{hold.parent}"))
-    return {(parent, field): value for (parent, field), value in values.items() if field in fields}
+            values |= stored_record(found, hold.parent)
+    return {(writer, field): value for (writer, field), value in values.items() if field in fields and writer != ABSENT}
 
 
 def _is_protected_by(found: Manifest, hold: Holding) -> bool:
@@ -119,13 +134,9 @@ def _is_protected_by(found: Manifest, hold: Holding) -> bool:
     return hold.protects and text_at(found, "metadata", "annotations", f"{TARGET_PREFIX}{hold.parent}") == itself(Ref.of(found))
 
 
-def permit_values(found: Manifest, uid: str) -> dict[Field, Any]:
-    """The earlier values in the record of a permit that `permit_marks` has found."""
-    values = _parsed(text_at(found, "metadata", "annotations", f"{OVERRIDDEN_PREFIX}{uid}"))
-    return {field: value for (_, field), value in values.items() if value is not None}
-
-
-def _parsed(text: str) -> Values:
+def stored_record(found: Manifest, uid: str) -> Values:
+    """The whole record of a holder. The caller checks that admission guards it."""
+    text = text_at(found, "metadata", "annotations", f"{OVERRIDDEN_PREFIX}{uid}")
     try:
         return {(str(parent), tuple(field)): value for parent, field, value in orjson.loads(text)}
     except (ValueError, TypeError):  # release 0.5.0 did not guard the record on an unprotected object
@@ -153,19 +164,20 @@ def _replaced(node: Any, field: Field, value: Any) -> Any:
         return node
     new = _replaced(old, field[1:], value)
     if isinstance(node, list):
-        return [new if entry is old else entry for entry in node if entry is not old or new is not None]
+        return [new if entry == old else entry for entry in node if entry != old or new is not None]
     name = field[0].removeprefix("f:")
     return {key: part for key, part in node.items() if key != name} if new is None else node | {name: new}
 
 
 def differences(before: Manifest, after: Manifest, path: tuple[str, ...] = ()) -> list[Manifest]:
-    """The JSON patch between two versions. It leaves the other keys of a map alone, which a client may write meanwhile."""
+    """The JSON patch between two versions. It fails if a client changes one of its values meanwhile, but not for other keys."""
     operations: list[Manifest] = []
     for key in sorted(before.keys() | after.keys()):
         old, new, place = before.get(key), after.get(key), (*path, key)
         if isinstance(old, dict) and isinstance(new, dict):
             operations += differences(old, new, place)
         elif old != new:
+            operations += [] if old is None else [{"op": "test", "path": pointer(place), "value": old}]
             operations.append({"path": pointer(place)} | ({"op": "remove"} if new is None else {"op": "add", "value": new}))
     return operations
 

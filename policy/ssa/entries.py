@@ -12,7 +12,7 @@ import orjson
 from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, PROTECTED, Manifest
 from policy.kube import velero
 from policy.kube.timestamps import parse_time
-from policy.ssa.ownership import MANAGER_PREFIX, entry_of, field_manager
+from policy.ssa.ownership import MANAGER_PREFIX, Live, entry_of, field_manager, pointer
 from policy.ssa.payload import is_mark
 
 Entries = list[Manifest]
@@ -61,10 +61,12 @@ def pinned(found: Manifest, operations: Sequence[Manifest]) -> list[Manifest]:
     return [test, *operations] if operations else []
 
 
-def unpinned(operations: Sequence[Manifest], uid: str) -> list[Manifest]:
-    """The result of `pinned`, bound to any version of the object with this UID."""
-    test = {"op": "test", "path": "/metadata/uid", "value": uid}
-    return [test if each["path"] == "/metadata/resourceVersion" else each for each in operations]
+def unpinned(operations: Sequence[Manifest], live: Live) -> list[Manifest]:
+    """The result of `pinned`, bound to any version of this object that its parents have not left."""
+    # A patch of managedFields would bring back the entry of a parent that has left.
+    labels = {pointer(("metadata", "labels", f"{PARENT_PREFIX}{hold.parent}")): hold.mark for hold in live.holdings}
+    tests = [{"op": "test", "path": path, "value": value} for path, value in {"/metadata/uid": live.uid, **labels}.items()]
+    return [*tests, *(each for each in operations if each["path"] != "/metadata/resourceVersion")]
 
 
 def field_set(paths: Iterable[Keys]) -> Manifest:

@@ -6,8 +6,8 @@ The value names the object itself, so that a copy on another object means nothin
 `copyhold.dev/managed`, admission lets only the controller and an administrator set it (`manager/admission/origin.py`).
 
 A permit never takes over a restored target. Its origin tells the controller how to revoke the target without the permit, and has
-the word `orphan` in place of `created` or `adopted` for `deletion: Orphan`. The word `amended` means adopted, with a record of
-the added fields. Without that word the record is ignored, because a user may have written it before admission guarded it.
+the word `orphan` in place of `created` or `adopted` for `deletion: Orphan`. Releases 0.4.0 and 0.5.0 wrote `amended` for
+adopted, with a list of the added fields. Without that word, a user may have written the list before admission guarded it.
 """
 
 from collections.abc import Iterator
@@ -55,10 +55,9 @@ class Origin:
         return self.target == (_target(key) if self.title else f"{key.kind}.{key.group}/{key.name}")
 
 
-def origin_value(key: Key, title: str, protection: str, *, created: bool, orphan: bool = False, amended: bool = False) -> str:
+def origin_value(key: Key, title: str, protection: str, *, created: bool, orphan: bool = False) -> str:
     """The value of the annotation."""
-    adopted = "amended" if amended else "adopted"
-    word = "orphan" if orphan and title.startswith(PERMIT_TITLE) else "created" if created else adopted
+    word = "orphan" if orphan and title.startswith(PERMIT_TITLE) else "created" if created else "adopted"
     return f"{_target(key)} {word} {protection} {title}"
 
 

@@ -251,10 +251,7 @@ def marks(
     if title:
         protection = desired.policy.protection
         orphan = desired.policy.deletion == Deletion.ORPHAN
-        amended = f"{ADDED_PREFIX}{parent}" in (desired.manifest["metadata"].get("annotations") or ())
-        annotations[f"{ORIGIN_PREFIX}{parent}"] = origin_value(
-            desired.key, title, protection, created=created, orphan=orphan, amended=amended
-        )
+        annotations[f"{ORIGIN_PREFIX}{parent}"] = origin_value(desired.key, title, protection, created=created, orphan=orphan)
     if desired.states_orphan:
         annotations[f"{ORPHAN_PREFIX}{parent}"] = "true"
     elif desired.states_keep:

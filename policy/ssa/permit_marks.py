@@ -6,7 +6,7 @@ Admission lets only the controller and an administrator write metadata for which
 
 from collections.abc import Iterator
 
-from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, ADDED_PREFIX, MANAGED, PARENT_PREFIX, Key, Manifest
+from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, OVERRIDDEN_PREFIX, PARENT_PREFIX, Key, Manifest
 from apis.values import value_class
 from policy.kube.velero import is_restored_by_velero
 from policy.ssa.entries import predates_object
@@ -24,7 +24,8 @@ class PermitMarks:
     orphan: bool = False
     title: str = ""
     restored: bool = False  # the object is from a backup, so the permit may have ended before `until`
-    added: str = ""  # the record of the fields that it has added to an adopted object (`added_fields.py`)
+    has_record: bool = False  # of the earlier values of an adopted object (`baseline_values.py`)
+    amended: bool = False  # that record has the form of an earlier release (`released_records.py`)
 
     @property
     def manager(self) -> str:
@@ -47,8 +48,8 @@ def permit_marks(key: Key, metadata: Manifest) -> Iterator[PermitMarks]:
         if origin is None:
             yield PermitMarks(uid, user, until, label == "created", restored=restored)
         else:
-            added = annotations.get(f"{ADDED_PREFIX}{uid}", "") if origin.amended else ""
-            yield PermitMarks(uid, user, until, origin.created, origin.orphan, origin.title, restored, added)
+            has_record = origin.amended or f"{OVERRIDDEN_PREFIX}{uid}" in annotations
+            yield PermitMarks(uid, user, until, origin.created, origin.orphan, origin.title, restored, has_record, origin.amended)
 
 
 def _is_restored(metadata: Manifest, manager: str) -> bool:

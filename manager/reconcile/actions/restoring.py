@@ -11,7 +11,7 @@ from manager.kube.interfaces import Cluster
 from manager.reconcile.applying.ssa import actor_for, check_unchanged, patch, proof_for, read, resource_for, version_for
 from policy.plan.decide import Decision, Owner
 from policy.plan.messages.failures import some
-from policy.plan.ownership.exceptions import overridable
+from policy.plan.ownership.exceptions import can_record, overridable
 from policy.plan.writing.overrides import restoration, restoring_patch
 from policy.removal.left_behind import release_command
 from policy.ssa.ownership import observe
@@ -22,7 +22,7 @@ _CLAIM = ("", "PersistentVolumeClaim")
 async def restore(cluster: Cluster, owner: Owner, decision: Decision) -> Decision:
     """Returns the decision for the restored object. Raises Blocked if the earlier values have become invalid."""
     live = decision.item.live
-    if live is None or not any(hold.has_baseline for hold in live.holdings):
+    if live is None or not can_record(decision.key) or not any(hold.has_baseline for hold in live.holdings):
         return decision
     parents = [] if owner.local else overridable(decision.key, live)
     try:

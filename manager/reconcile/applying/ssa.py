@@ -13,18 +13,19 @@ from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.planning.live import read_metadata, resource_of
 from policy.plan.decide import Decision, Owner, to_apply
 from policy.plan.ownership.precedence import is_restricted, unyielding
-from policy.plan.writing.overrides import concerns_exception, with_earlier_owners, with_exception
+from policy.plan.writing.overrides import concerns_exception, with_exception
 from policy.plan.writing.write_options import (
     PreparedApply,
     looks,
     may_release_maps,
     prepare_apply,
     prepare_create,
-    prepare_recorded,
+    prepare_pinned,
     reclaimed_entries,
     records_added_fields,
     without_former_controller,
 )
+from policy.ssa.added_fields import with_added_fields
 from policy.ssa.agreement import as_stored, without_managers
 from policy.ssa.entries import entries_of, pinned, replacing, unpinned
 from policy.ssa.merge_lists import Lists, lists_in
@@ -149,7 +150,7 @@ async def patch(cluster: Cluster, owner: Owner, decision: Decision, operations: 
     if not operations:
         return None
     if decision.insists and decision.item.live is not None:
-        operations = unpinned(operations, decision.item.live.uid)
+        operations = unpinned(operations, decision.item.live)
     key = decision.key
     actor = actor_for(owner, decision)
     proof = proof_for(owner)
@@ -178,11 +179,11 @@ async def _prepare_for(cluster: Cluster, owner: Owner, decision: Decision, found
     if looks(decision) or may_release_maps(decision):
         writing = prepare_apply(decision, owner, found, await stored_entries(cluster, owner, decision, found))
     else:
-        writing = prepare_recorded(decision, owner, found)
+        writing = prepare_pinned(decision, owner, found)
     if concerns_exception(decision, owner):
         check_unchanged(decision, found)
         writing = with_exception(writing, owner, found)
-    return with_earlier_owners(writing, owner, found)
+    return replace(writing, found=found) if records_added_fields(decision, owner) else writing
 
 
 async def stored_entries(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> Lists:
@@ -212,6 +213,9 @@ async def send(cluster: Cluster, owner: Owner, writing: PreparedApply) -> Applie
     if patched is not None and patched.item.live is not None:
         metadata = writing.body["metadata"] | {"resourceVersion": patched.item.live.version}
         writing = replace(writing, body=writing.body | {"metadata": metadata})
+    if writing.found is not None:
+        tried = await send_apply(cluster, owner, writing, dry_run=True)
+        writing = replace(writing, body=with_added_fields(writing.body, owner.parent, writing.found, tried.object))
     return await send_apply(cluster, owner, writing)
 
 

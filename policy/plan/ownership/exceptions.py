@@ -19,6 +19,9 @@ from policy.plan.ownership.ranking import ParentOf
 from policy.plan.ownership.succession import grants_access, in_one_chain
 from policy.ssa.ownership import Holding, Live
 
+_INDEPENDENT_FIELDS = frozenset({("", "ConfigMap"), ("", "Namespace"), ("", "ResourceQuota")})
+"""In any other kind, a new value of one field can make the earlier value of another invalid, as a request does with a limit."""
+
 
 def can_record(key: Key) -> bool:
     """Whether a permit can store the earlier values of an object, and restore them."""
@@ -54,7 +57,8 @@ def _with_protection(item: Item) -> Item:
         return item
     if not any(hold.protects for hold in overridable(item.key, item.live)):
         return item
-    return replace(item, desired=replace(desired, policy=replace(desired.policy, protect=True, protection=Protection.FIELDS)))
+    protection = Protection.FIELDS if item.key[:2] in _INDEPENDENT_FIELDS else Protection.OBJECT
+    return replace(item, desired=replace(desired, policy=replace(desired.policy, protect=True, protection=protection)))
 
 
 def _overrides(item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Iterator[Override]:

@@ -9,7 +9,8 @@ from policy.kube.contents import has_data
 from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.messages.failures import some
 from policy.plan.ownership.exceptions import can_record, may_have_exceptions, overridable
-from policy.plan.writing.write_options import PreparedApply, has_merged, records_added_fields
+from policy.plan.writing.write_options import PreparedApply, records_added_fields
+from policy.ssa.added_fields import ending_fields, without_later_owners
 from policy.ssa.baseline_values import (
     Values,
     client_values,
@@ -21,6 +22,7 @@ from policy.ssa.baseline_values import (
     recorded_values,
     restoring_apply,
     unowned_values,
+    unrecorded_values,
     value_at,
     with_record,
     with_restored_owners,
@@ -32,7 +34,6 @@ from policy.ssa.list_order import in_live_order
 from policy.ssa.overriding import changed_fields
 from policy.ssa.ownership import Holding, Live, summarize
 from policy.ssa.payload import Desired
-from policy.ssa.shared_fields import ending_fields, shared_fields, with_shared_fields, without_later_owners
 from policy.ssa.transfer import rendered
 from policy.ssa.writers import without_marks
 
@@ -59,7 +60,8 @@ def with_exception(writing: PreparedApply, owner: Owner, found: Manifest) -> Pre
         writing = replace(writing, body=in_live_order(writing.body, found))
         values = _replaced_values(item, item.desired, owner, found)
         if item.live is None or item.live.held_by(owner.manager) is None:
-            _check_alone(item, found, frozenset(field for _, field in values))
+            changed = changed_fields(found, item.desired, fields_of(*entries_of(found)))
+            _check_alone(item, found, changed.union(field for _, field in values))
         if not values and not _overrides_parent(writing.decision, owner, summarize(found)):
             return writing
         return replace(writing, body=with_record(writing.body, owner.parent, values))
@@ -82,15 +84,30 @@ def _replaced_values(item: Item, desired: Desired, owner: Owner, found: Manifest
     parents = overridable(item.key, live)
     permits = sorted(guarded_permits(found, live), key=lambda hold: hold.manager == owner.manager)
     fields = fields_of(*entries_of(found))
-    values = recorded_values(found, (*permits, *parents), rendered(fields, desired.manifest) | leaves(desired.manifest))
+    wanted = rendered(fields, desired.manifest) | leaves(desired.manifest)
+    values: Values = {}
+    for permit in permits:
+        values |= _current_values(found, permit, permits, wanted)
+    values |= recorded_values(found, parents, wanted)
     changed = changed_fields(found, desired, fields)
     for parent in parents:
         values |= {(parent.parent, field): value_at(found, field) for field in changed & owned_fields(found, [parent])}
 
     # A client that has written a field during the permit replaces the earlier clients.
     newer = client_values(found, changed - owned_fields(found, (*permits, *parents))) | unowned_values(found, desired.manifest)
+    newer |= unrecorded_values(found, desired.manifest, owner.manager)
     rewritten = {field for _, field in newer}
     return {key: value for key, value in values.items() if not (is_client(key[0]) and key[1] in rewritten)} | newer
+
+
+def _current_values(found: Manifest, permit: Holding, permits: list[Holding], fields: Fields) -> Values:
+    """A permit's record, without the clients' values of fields that a client has since removed, or another permit has retaken."""
+    lost = fields - owned_fields(found, [permit])
+    outdated = (lost & owned_fields(found, permits)) | (lost - rendered(lost, found))
+    recorded = recorded_values(found, [permit], fields)
+    return {
+        (writer, field): value for (writer, field), value in recorded.items() if not (is_client(writer) and field in outdated)
+    }
 
 
 def _check_alone(item: Item, found: Manifest, fields: Fields) -> None:
@@ -134,16 +151,6 @@ def _ending_fields(item: Item, found: Manifest, mine: Holding) -> Fields:
     return owned_fields(found, [mine]) - owned_fields(found, _active(item))
 
 
-def with_earlier_owners(writing: PreparedApply, owner: Owner, found: Manifest) -> PreparedApply:
-    """The apply of a permit to a protected target, with the record that `before_end` needs."""
-    item = writing.decision.item
-    if item.desired is None or not records_added_fields(writing.decision, owner) or not _is_guarded(item, owner):
-        return writing
-    mine = summarize(found).held_by(owner.manager)
-    fields = shared_fields(found, item.desired, (*item.held, mine) if mine else item.held)
-    return replace(writing, body=with_shared_fields(writing.body, owner.parent, fields))
-
-
 def before_end(item: Item, owner: Owner, found: Manifest) -> Manifest:
     """The object with the managedFields from which a permit's release removes all that it has added."""
     mine = summarize(found).held_by(owner.manager)
@@ -154,12 +161,12 @@ def before_end(item: Item, owner: Owner, found: Manifest) -> Manifest:
 
 
 def may_insist(decision: Decision, owner: Owner) -> bool:
-    """Whether the end of a permit may ignore other clients' writes. Data and merged lists would be at risk."""
+    """Whether the end of a permit may ignore other clients' writes. Data would be at risk."""
     if not owner.temporary or decision.insists or decision.reason == Reason.RESTORED:
         return False
     if decision.verb == Verb.REMOVE:
         return not has_data(decision.item.record)
-    return decision.verb == Verb.RELEASE and not has_merged(decision)
+    return decision.verb == Verb.RELEASE
 
 
 def removals_before_end(item: Item, owner: Owner, found: Manifest) -> list[Manifest]:

@@ -24,7 +24,6 @@ from apis.stakater.marks import HELM_RESOURCE_POLICY
 from apis.values import value_class
 from policy.kube import velero
 from policy.plan.decide import Decision, Owner, Verb, to_apply
-from policy.ssa.added_fields import with_added_fields
 from policy.ssa.dropped import data_fields, unshared
 from policy.ssa.entries import UNKNOWN, Entries, pinned, reclaimed, replacing
 from policy.ssa.field_sets import as_tree, fields_of
@@ -48,6 +47,7 @@ class PreparedApply:
     before: tuple[Manifest, ...] = ()
     merged: frozenset[str] = frozenset()  # the paths of merged lists, which are taken over even without `force`
     previous: frozenset[str] = frozenset()  # the field managers whose values the apply may overwrite
+    found: Manifest | None = None  # the object, if the apply must record the fields that it adds to it
 
 
 def looks(decision: Decision) -> bool:
@@ -134,15 +134,9 @@ def records_added_fields(decision: Decision, owner: Owner) -> bool:
     return owner.temporary and not decision.created and decision.source.policy.deletion != Deletion.ORPHAN
 
 
-def prepare_recorded(decision: Decision, owner: Owner, found: Manifest) -> PreparedApply:
-    """Build a plain apply for this version of the object. A permit records in it the fields that an adopted object lacks."""
-    desired = decision.item.desired
-    assert desired is not None  # noqa: S101 - only desired targets are applied
-    manifest = desired.manifest
-    if records_added_fields(decision, owner):
-        manifest = with_added_fields(manifest, found, owner.parent, adopting=decision.verb == Verb.ADOPT)
-    item = replace(decision.item, desired=replace(desired, manifest=manifest))
-    body = to_apply(replace(decision, item=item), owner, pinned=True)
+def prepare_pinned(decision: Decision, owner: Owner, found: Manifest) -> PreparedApply:
+    """Build a plain apply for this version of the object."""
+    body = to_apply(decision, owner, pinned=True)
     body["metadata"].setdefault("resourceVersion", found["metadata"]["resourceVersion"])
     return PreparedApply(decision, body)
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from apis.intent import WriteOptions
-from apis.meta import ADDED_PREFIX, LISTS_PREFIX, ORPHANED, PARENT_PREFIX
+from apis.meta import LISTS_PREFIX, ORPHANED, OVERRIDDEN_PREFIX, PARENT_PREFIX
 from apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Rejected, Stale
 from apis.reasons import Reason
 from apis.record import Change
@@ -272,7 +272,9 @@ async def test_a_release_leaves_permanent_content_to_a_parent_that_has_recorded_
 def restored(scene):
     """A target without managedFields, to which a permit has added the key `debug`."""
     target = want(body={"data": {"a": "1", "debug": "on"}}, until=ENDED)
-    target.manifest["metadata"]["annotations"] = {f"{ADDED_PREFIX}{ME}": '{"v1":[["data","debug"]]}'}
+    target.manifest["metadata"]["annotations"] = {
+        OVERRIDDEN_PREFIX + ME: '[["",["f:apiVersion"],"v1"],["",["f:data","f:debug"],null]]'
+    }
     return scene.add_target(target, permit(ME), created=False, managedFields=[])
 
 

@@ -20,7 +20,7 @@ NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)
 ENDED = PermitMarks("p", "system:serviceaccount:shop:runner", "2026-03-01T12:00:00Z", True, title="ResourcePermit/shop/p")
 RUNNING = replace(ENDED, uid="q", until="2026-03-01T12:00:01Z")
 ADOPTED, ORPHAN, OLD = replace(ENDED, created=False), replace(ENDED, created=False, orphan=True), replace(ENDED, title="")
-AMENDED = replace(ADOPTED, added='{"v1":[]}')
+AMENDED = replace(ADOPTED, has_record=True)
 BARE = Item(Key(RBAC, "RoleBinding", "shop", "x"), None, Live("u", "1"), None)
 PROVEN = replace(BARE, live=Live("u", "1", holdings=(Holding(ENDED.manager, "created", ""),)))
 

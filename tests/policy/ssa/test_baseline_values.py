@@ -11,7 +11,7 @@ from policy.ssa.payload import annotated
 WEB = ("f:spec", "f:containers", 'k:{"name":"web"}')
 IMAGE = (*WEB, "f:image")
 PARENT, PERMIT = (
-    Holding(f"copyhold.dev/kind/{uid}", "created", "", protects=True, has_baseline=True) for uid in ("parent", "permit")
+    Holding(f"copyhold.dev/resourcepermit/{uid}", "created", "", protects=True, has_baseline=True) for uid in ("parent", "permit")
 )
 
 

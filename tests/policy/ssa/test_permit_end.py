@@ -2,10 +2,10 @@
 
 import pytest
 
-from apis.meta import ADDED_PREFIX
+from apis.meta import ADDED_PREFIX, SHARED_PREFIX
+from policy.ssa.added_fields import without_later_owners
 from policy.ssa.baseline_values import client_values, with_record, with_restored_owners
 from policy.ssa.field_sets import as_tree, fields_of, named
-from policy.ssa.shared_fields import without_later_owners
 from tests.policy.ssa.test_baseline_values import PERMIT, protected
 
 REPLICAS, PAUSED = named(".spec.replicas"), named(".spec.paused")
@@ -42,9 +42,15 @@ def test_a_client_does_not_get_a_field_that_still_has_the_value_of_the_permit():
 
 
 @pytest.mark.parametrize(
-    ("record", "kept"), [('{"apps/v1":[["spec","paused"]]}', REPLICAS), ("", REPLICAS | PAUSED)], ids=["0.4.0", "earlier"]
+    ("records", "kept"),
+    [
+        ({SHARED_PREFIX: '[["f:spec","f:replicas"]]'}, REPLICAS),
+        ({ADDED_PREFIX: '{"apps/v1":[["spec","paused"]]}'}, REPLICAS),
+        ({}, REPLICAS | PAUSED),
+    ],
+    ids=["0.5.0", "0.4.0", "earlier"],
 )
-def test_a_permit_of_an_earlier_release_ends_the_fields_that_it_has_recorded_as_added(record, kept):
+def test_a_permit_of_an_earlier_release_ends_the_fields_that_it_has_recorded_as_added(records, kept):
     entries = (entry(manager, "Apply", REPLICAS | PAUSED) for manager in (PERMIT.manager, "team"))
-    found = deployment(*entries, annotations={f"{ADDED_PREFIX}{PERMIT.parent}": record})
+    found = deployment(*entries, annotations={prefix + PERMIT.parent: text for prefix, text in records.items()})
     assert owners(without_later_owners(found, PERMIT, ()))["team", "Apply"] == kept

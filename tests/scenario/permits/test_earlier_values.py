@@ -262,3 +262,35 @@ def test_a_limit_that_a_request_needs_stays_and_returns_after_that_request(permi
     assert "4Gi" in str(stage.read(before)["spec"])
     stage.api.apply(deployment(permits, {"name": "main"}), manager="team").expect(200)
     stage.becomes(before, lambda live: live["spec"] == before["spec"])
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_a_tenant_cannot_make_the_earlier_value_of_a_protected_field_invalid(permits):
+    def web(**resources):
+        return deployment(permits, {"name": "main", "resources": {name: {"memory": size} for name, size in resources.items()}})
+
+    it = Baseline(permits, protection="Fields")
+    whole = deployment(permits, {"name": "main", "image": "a", "resources": {"limits": {"memory": "1Gi"}}}, replicas=0)
+    whole["spec"]["selector"] = {"matchLabels": {"app": "web"}}
+    whole["spec"]["template"]["metadata"] = {"labels": {"app": "web"}}
+    it.render(whole)
+    it.stage.ready(it.parent)
+    permit = given(permits, offer(permits, web(limits="4Gi"), protect=False))
+    it.stage.api.apply(web(requests="3Gi"), manager="team").expect(403)
+    expire(permits, permit)
+    it.stage.api.apply(web(requests="1Gi"), manager="team").expect(200)
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+@pytest.mark.parametrize("level", ["debug", "warning"])
+def test_the_values_of_a_client_that_replaces_the_object_stay(permits, level):
+    stage = permits.stage
+    stage.create(settings := config_map("settings", {"level": "info"}, permits.home))
+    stage.manager(permits=True, patience=0)
+    permit = given(permits, offer(permits, config_map("settings", {"level": "debug", "trace": "on"}), protect=False))
+    stage.api.replace(config_map("settings", {"level": level}, permits.home)).expect(200)
+    stage.becomes(settings, lambda live: "trace" in live["data"])
+    expire(permits, permit)
+    assert stage.read(settings)["data"] == {"level": level}

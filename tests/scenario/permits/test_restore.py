@@ -3,7 +3,7 @@
 import pytest
 from structlog.testing import capture_logs
 
-from apis.meta import ADDED_PREFIX
+from apis.meta import OVERRIDDEN_PREFIX
 from manager.admission.origin import NAME as ORIGIN
 from tests.scenario.permits.actions import expire, given, target
 from tests.scenario.permits.test_leftovers import HOUR, Search, backup, binding, search
@@ -116,7 +116,7 @@ def test_an_overwritten_object_loses_only_the_key_that_the_permit_added(permits:
     permit, saved = backup(permits, permits.template("adds", config_map(creation="Merge", protect=False)), target(permits))
 
     velero.overwrite(stage.api, saved).expect(200)
-    forged = {"metadata": {"annotations": {f"{ADDED_PREFIX}{permit['metadata']['uid']}": '{"v1":[["data","theirs"]]}'}}}
+    forged = {"metadata": {"annotations": {OVERRIDDEN_PREFIX + permit["metadata"]["uid"]: '[["",["f:data","f:theirs"],null]]'}}}
     refused(permits.as_(permits.bound("dana", "admin")).merge_patch(saved, forged), ORIGIN)
     manager.clock.forward(minutes=1)
     search.start(manager)
