@@ -47,12 +47,13 @@ def _excess_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
 
 
 def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
-    """An Active permit is a finding only if it overrides a parent."""
+    """An Active permit is a finding only if it is an exception, which is listed until its values have returned."""
     ready = ready_of(permit.status)
     phase = permit.status.get("phase")
     created = parse_time(permit.object["metadata"]["creationTimestamp"])
     finding = partial(Finding, subject=permit, places=Places((permit.namespace,)))
     is_blocked = ready.get("status") == "False" and ready.get("reason") not in (Reason.PROGRESSING, *ENDED)
+    overridden = overrides_of(permit.status)
 
     if not phase:
         yield from unobserved(permit, created, now)
@@ -65,9 +66,13 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
                 summary="The permit has ended, but its access is not revoked.",
                 remedy="Check that the controller runs, and remove what blocks the deletion of the targets.",
                 command=_command("show", permit),
-                detail="" if phase in GIVING else ready.get("message", ""),
+                detail=_overridden_fields(permit) if phase in GIVING else ready.get("message", ""),
                 since=ended,
+                places=Places(tuple(sorted({permit.namespace, *_overridden_namespaces(permit)}))),
             )
+        elif overridden:
+            summary = "The exception has ended, but its earlier values have not returned yet."
+            yield _exception(permit, summary, "Check that the controller runs.", "show")
     elif is_blocked:
         yield finding(
             urgency=Urgency.FAILED,
@@ -91,18 +96,32 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
             since=created,
             action=Action.REVIEW,
         )
-    elif phase == Phase.ACTIVE and (overridden := overrides_of(permit.status)):
-        period = active_of(permit.status)
-        yield finding(
-            urgency=Urgency.NOTE,
-            reason=Reason.OVERRIDDEN,
-            summary=f"The permit is an exception until {period.get('until') or 'it is ended'}.",
-            remedy="End it when it is no longer needed.",
-            command=_command("expire", permit),
-            detail="; ".join(f"{key} {text}" for key, texts in overridden.items() for text in texts),
-            since=parse_time(period["from"]) if period.get("from") else None,
-            places=Places(tuple(sorted({key.namespace or permit.namespace for key in overridden}))),
-        )
+    elif phase == Phase.ACTIVE and overridden:
+        until = active_of(permit.status).get("until") or "it is ended"
+        yield _exception(permit, f"The permit is an exception until {until}.", "End it when it is no longer needed.", "expire")
+
+
+def _exception(permit: Parent, summary: str, remedy: str, verb: str) -> Finding:
+    start = active_of(permit.status).get("from")
+    return Finding(
+        subject=permit,
+        urgency=Urgency.NOTE,
+        reason=Reason.OVERRIDDEN,
+        summary=summary,
+        remedy=remedy,
+        command=_command(verb, permit),
+        detail=_overridden_fields(permit),
+        since=parse_time(start) if start else None,
+        places=Places(tuple(sorted(_overridden_namespaces(permit)))),
+    )
+
+
+def _overridden_fields(permit: Parent) -> str:
+    return "; ".join(f"{key} {text}" for key, texts in overrides_of(permit.status).items() for text in texts)
+
+
+def _overridden_namespaces(permit: Parent) -> set[str]:
+    return {key.namespace or permit.namespace for key in overrides_of(permit.status)}
 
 
 def _command(verb: str, permit: Parent) -> str:

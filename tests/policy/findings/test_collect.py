@@ -51,6 +51,8 @@ def permit(phase, ready="Ready True Succeeded", reason="incident", **more):
 READY, BROKEN, BLOCKED = "Ready True Succeeded", "Ready False Failed", "PruneBlocked True PruneBlocked"
 PAUSED = {"annotations": {PAUSE_ROLLOUT: "true"}}
 GRANTED = {"processedItems": items(home="Succeeded")}
+ROW = {"kind": "ResourceQuota", "namespace": "shop", "name": "q", "overrides": [".spec.hard.pods: 10 to 50"]}
+EXCEPTION = GRANTED | {"preview": [ROW]}
 CASES = {
     "ready": (subject(READY), ""),
     "just created": (subject(age=0), ""),
@@ -85,6 +87,10 @@ CASES = {
     "active": (permit("Active", active={"until": ago(-1)}, **GRANTED), ""),
     "just ended": (permit("Active", active={"until": ago(0)}, **GRANTED), ""),
     "overdue": (permit("Active", active={"until": ago(1)}, **GRANTED), "ACCESS RevocationIncomplete home"),
+    "exception": (permit("Active", active={"until": ago(-1)}, **EXCEPTION), "NOTE Overridden shop"),
+    "exception just ended": (permit("Active", active={"until": ago(0)}, **EXCEPTION), "NOTE Overridden shop"),
+    "exception just expired": (permit("Expired", "Ready Unknown Progressing", age=0, **EXCEPTION), "NOTE Overridden shop"),
+    "exception overdue": (permit("Active", active={"until": ago(1)}, **EXCEPTION), "ACCESS RevocationIncomplete home shop"),
     "not revoked": (permit("Expired", "Ready False RevocationIncomplete", age=0, **GRANTED), "ACCESS RevocationIncomplete home"),
     "revoked": (permit("Expired", "Ready True Expired"), ""),
     "denied": (permit("Denied", "Ready False Denied"), ""),
@@ -99,6 +105,12 @@ def test_the_findings_of_a_status(given, expected):
     assert (
         "; ".join(" ".join((each.urgency.name, each.reason, *each.places.names)) for each in findings([given], NOW)) == expected
     )
+
+
+@pytest.mark.parametrize("case", ["exception just ended", "exception overdue"])
+def test_an_exception_is_listed_with_its_fields_until_it_is_revoked(case):
+    [finding] = findings([CASES[case][0]], NOW)
+    assert finding.detail == "ResourceQuota shop/q .spec.hard.pods: 10 to 50"
 
 
 def test_the_most_urgent_finding_is_first_and_then_the_oldest():
