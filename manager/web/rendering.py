@@ -18,7 +18,7 @@ from manager.permit_client.terms import approvers, automatic_and_start
 from manager.permits.status import count_approvals, obstacle, phase_end, span, who
 from manager.web.remedies import for_browser
 from policy.kube.timestamps import format_time
-from policy.permits.access import namespaces_of
+from policy.permits.access import for_review, namespaces_of
 from policy.permits.excess import excess_of
 from policy.permits.period import period_of
 from policy.permits.schedule import time_limit
@@ -65,7 +65,9 @@ _TEMPLATES = Environment(
     auto_reload=False,
 )
 _TEMPLATES.filters |= {each.__name__: each for each in (approvers, count_approvals, counted, format_value, phase_end)}
-_TEMPLATES.filters |= {each.__name__: each for each in (automatic_and_start, breakable, namespaces_of, obstacle, some)}
+_TEMPLATES.filters |= {
+    each.__name__: each for each in (automatic_and_start, breakable, for_review, namespaces_of, obstacle, some)
+}
 _TEMPLATES.filters |= {each.__name__: each for each in (excess_of, period_of)}
 _TEMPLATES.filters |= {
     "explained": _format_message,

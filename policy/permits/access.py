@@ -11,6 +11,11 @@ from policy.permits.roles import BINDINGS, ROLES, Binding, Role, RoleKey
 
 Grant = Mapping[str, Any]
 
+_DISCOVERY = "system:service-account-issuer-discovery"
+"""The name of a ClusterRole, and of its binding to all ServiceAccounts, in every cluster."""
+
+_DISCOVERY_URLS = frozenset({"/.well-known/openid-configuration", "/openid/v1/jwks"})
+
 
 class RuleSet(NamedTuple):
     """The rules that a subject gets from one role or other object. Without namespaces, they apply in the whole cluster."""
@@ -34,9 +39,27 @@ def namespaces_of(rows: Iterable[Grant]) -> list[str]:
     return namespaces if all(namespaces) else []
 
 
+def for_review(status: Manifest) -> Manifest:
+    """A status or summary without Kubernetes' discovery role, unless that role allows more than reading public keys.
+
+    The snapshot keeps the role, so that an earlier approval stays valid, and a change of the role is noticed.
+    """
+    grants = status.get("grants") or ()
+    common = [grant for grant in grants if (grant.get("via") or "").endswith(f" through ClusterRoleBinding {_DISCOVERY}")]
+    if not common or not all(map(_is_discovery, common)):
+        return status
+    roles = [role for role in status.get("roles") or () if (role["kind"], role["name"]) != ("ClusterRole", _DISCOVERY)]
+    return status | {"grants": [grant for grant in grants if grant not in common], "roles": roles}
+
+
+def _is_discovery(grant: Grant) -> bool:
+    urls = {url.removesuffix("/") for url in grant.get("nonResourceURLs") or ()}
+    return bool(urls) and urls <= _DISCOVERY_URLS and grant["verbs"] == ["get"] and not grant.get("resources")
+
+
 def access_of(permit: Manifest) -> Access:
     """The access that the status of a permit describes."""
-    status = permit.get("status") or {}
+    status = for_review(permit.get("status") or {})
     targets = [target for group in (status.get("request") or {}).get("resources") or () for target in group["targets"]]
     rbac = [target for target in targets if Ref.of(target).group == RBAC]
     bindings = [Binding.of(target) for target in rbac if target["kind"] in BINDINGS]

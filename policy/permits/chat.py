@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from apis.copyhold.permitstatus import ActorType, Phase
 from apis.copyhold.resourcepermit import TemplateKind
 from apis.meta import Manifest
+from policy.permits.access import for_review
 from policy.permits.chat_grants import grant_lines, risk_labels
 from policy.permits.chat_text import Bold, Line, Link, Quote, listed
 from policy.permits.notification import REMINDERS, Event, Notification
@@ -141,7 +142,8 @@ def _finding(message: Notification) -> Iterator[Line]:
 
 
 def _purpose(data: Manifest) -> Iterator[Line]:
-    if roles := [str(RoleKey(role["kind"], role.get("namespace", ""), role["name"])) for role in data.get("roles") or ()]:
+    named = for_review(data).get("roles") or ()
+    if roles := [str(RoleKey(role["kind"], role.get("namespace", ""), role["name"])) for role in named]:
         yield "Roles: ", *listed(roles, 400)
     if (data["reason"] or "").strip():
         yield "Reason: ", Quote(data["reason"], 600)
@@ -154,7 +156,7 @@ def _access(message: Notification) -> Iterator[Line]:
     elif data["grants"] is None:
         yield ("The request has changed since this transition, so this message cannot show its grants.",)
     else:
-        yield from grant_lines(data["grants"])
+        yield from grant_lines(for_review(data)["grants"])
         if data.get("kinds"):
             yield "Objects: ", *listed(data["kinds"], 300)
 

@@ -14,7 +14,7 @@ from manager.common.yaml_writer import compact_yaml
 from manager.permit_client.terms import approvers, automatic_and_start
 from manager.permits.status import count_approvals, digest_of, obstacle, phase_of, place_of, status_of, time_left, who
 from policy.kube.conditions import ready_of
-from policy.permits.access import access_of, namespaces_of
+from policy.permits.access import access_of, for_review, namespaces_of
 from policy.permits.exceptions import NEEDS_CONTROLLER, lost_values
 from policy.permits.excess import excess_of
 from policy.permits.extension import replacement_warnings
@@ -70,7 +70,7 @@ def whole(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
 
 
 def _access(permit: Manifest) -> Iterator[StyledLine]:
-    status = status_of(permit)
+    status = for_review(status_of(permit))
     if not status.get("request"):
         return
     grants = [*(status.get("grants") or ()), *(active_of(status).get("addedGrants") or ())]
@@ -218,7 +218,7 @@ def _preview(status: Manifest) -> Iterator[StyledLine]:
 
 
 def _grants(status: Manifest) -> Iterator[StyledLine]:
-    grants = status.get("grants") or ()
+    grants = for_review(status).get("grants") or ()
     if not (status.get("request") or {}).get("resources"):
         return
     yield StyledLine("grants", "bold")

@@ -60,3 +60,19 @@ def test_a_grant_without_a_binding_names_its_object() -> None:
     given = status("al edit a")
     given["grants"].append(unresolved(ANYBODY, "why", namespace="a", via="Application a/x"))
     assert [each[0].source for each in access_of({"status": given}).subjects.values()] == ["Application a/x", "ClusterRole edit"]
+
+
+@pytest.mark.parametrize(
+    ("rule", "is_shown"),
+    [
+        ({"nonResourceURLs": ["/.well-known/openid-configuration", "/openid/v1/jwks/"]}, False),
+        ({"nonResourceURLs": ["/openid/v1/jwks", "/metrics"]}, True),
+        ({"apiGroups": [""], "resources": ["secrets"]}, True),
+    ],
+)
+def test_the_discovery_role_of_all_service_accounts_is_shown_only_if_it_allows_more(rule, is_shown):
+    name = "system:service-account-issuer-discovery"
+    via = f"Deployment shop/web through ClusterRoleBinding {name}"
+    row = {"subject": "ServiceAccount/shop/default", "verbs": ["get"], "via": via} | rule
+    access = access_of({"status": {"grants": [row], "roles": [{"kind": "ClusterRole", "name": name}]}})
+    assert (bool(access.subjects), bool(access.roles)) == (is_shown, is_shown)
