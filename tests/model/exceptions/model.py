@@ -102,8 +102,8 @@ def _choices(world, random):
     return steps
 
 
-def generate(seed, length=14):
-    """A history with one step in each burst. Without a parent, it begins with limits of both clients."""
+def generate(seed, length=12):
+    """A history with one step in each burst. Any 15 seeds in a row combine each start with each obstacle to the last end."""
     random, world = Random(seed), World()
     parent = ("whole", "fields", "none", "none", "fields")[seed % 5]
     first = {"whole": [], "fields": [(random.choice(tuple(CLIENTS)), "secrets", "5")]}
@@ -114,4 +114,9 @@ def generate(seed, length=14):
         if step != ("extend",) or steps.count(step) < 2:  # each one shifts the clock against the periods by a minute
             world.perform(*step)
             steps.append(step)
+    if not world.permits and not world.lost:
+        steps.append(("grant", random.choice(FIELDS)))
+    obstacle = ("", "busy", "lost")[seed % 3]
+    if obstacle and not getattr(world, obstacle):
+        steps.append(("toggle", obstacle))
     return [(step,) for step in steps]
