@@ -16,6 +16,10 @@ REGRESSIONS = [
     "start none; helm pods 4; kubectl services 6; grant pods; grant services; share pods; extend; toggle busy; pass; end pods",
     "start none; helm pods 4; grant pods open; kubectl pods 6; toggle lost; end pods",
     "start fields; helm secrets 4; grant secrets; helm secrets none; grant pods open; share pods; end secrets; helm secrets none",
+    "grant services; toggle cordoned; toggle lost",
+    "start fields; helm secrets 4; grant secrets; toggle lost",
+    "start none; helm pods 4; grant pods open; kubectl pods none",
+    "start none; helm pods 3; grant pods open; kubectl pods 6; extend; helm pods 3; toggle busy",
 ]
 
 
