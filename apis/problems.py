@@ -1,7 +1,8 @@
 """Copyhold's exception hierarchy. The class determines who must act and how the operation is retried.
 
     Problem
-    ├── Invalid      the parent's author must act: the parent is Stalled and is not retried until it is edited
+    ├── Invalid      the parent's author must act: the parent is Stalled and is not retried until it or the target changes
+    │   ├── TooLarge    the object exceeds a size limit of the API server
     │   └── Rejected    the API server's validation refused the values of some fields
     ├── Blocked      another user must act: a change to the blocking object triggers a reconcile
     │   └── Forbidden   RBAC changes produce no event: retried after 1, 2, 4 ... 30 s
@@ -45,6 +46,10 @@ class Problem(Exception):
 
 class Invalid(Problem):
     """The author must edit the parent: the same input always fails."""
+
+
+class TooLarge(Invalid):
+    """The request or the resulting object exceeds a size limit of the API server."""
 
 
 REVERT = "revert the change"

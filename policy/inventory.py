@@ -104,6 +104,7 @@ def _item(record: Record, limit: int) -> Manifest:
         item=record.item,
         itemDigest=record.item_digest,
         sharers=record.sharers,
+        exclusive=record.exclusive,
         scope=record.scope,
         basis=record.basis,
         generated=record.generated,
@@ -167,6 +168,7 @@ def _record_of(item: Manifest) -> Record:
         payload=text("payload", ""),
         item_digest=text("itemDigest", ""),
         sharers=text("sharers", ""),
+        exclusive=intern(text("exclusive", "")),
         scope=intern(text("scope", "")),
         baseline=text("baseline", ""),
         fields=text("fields", ""),
@@ -356,6 +358,7 @@ _SPARSE = {
     "baselines": "baseline",
     "itemDigests": "item_digest",
     "sharers": "sharers",
+    "exclusive": "exclusive",
     "scopes": "scope",
 }
 """The texts that only some records have, by their keys in a shard."""

@@ -140,6 +140,9 @@ class ProcessedItem(Ruled):
     sharers: str | None = None
     """For a role, a binding or a Secret that several namespaces, Tenants or items render: up to 100 entries of the form
     `TENANT/NAMESPACE/ITEM`. An item appears as a digest, or as `*` if the items are too many."""
+    exclusive: str | None = None
+    """For an adopted and protected target: digests of the applied fields that no other client had. Copyhold changes these
+    fields without `force`, even if a client has applied the same value since."""
     basis: str | None = None
     """Present if sources decide whether the target is rendered: `shared`, or a digest of the inputs outside its namespace."""
     generated: bool | None = None

@@ -1113,6 +1113,10 @@ spec:
                         to 100 entries of the form `TENANT/NAMESPACE/ITEM`. An item appears as a digest, or as `*` if the
                         items are too many.'
                       type: string
+                    exclusive:
+                      description: 'For an adopted and protected target: digests of the applied fields that no other client
+                        had. Copyhold changes these fields without `force`, even if a client has applied the same value since.'
+                      type: string
                     basis:
                       description: 'Present if sources decide whether the target is rendered: `shared`, or a digest of the
                         inputs outside its namespace.'

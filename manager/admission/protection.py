@@ -10,6 +10,7 @@ kind and name. Metadata that another controller copies (from a Service to its En
 | update for a local parent that adds an owner reference to what the platform protects | no |
 | update that adds an owner reference, by a bound user | only with the verb delete on the kind, cluster-wide |
 | update that sets `immutable`, by a bound user or for a local parent of the platform's object | no |
+| update by the same that grows the data beyond 512 KiB, or the annotations beyond 128 KiB | no, except a restore |
 | any other by a system component or with the controller's extra | yes, unless it protects an object that has forged metadata |
 | a restore of a target, or of its managedFields, by a user who may update `records.copyhold.dev` | yes |
 | a restore by that user over an existing target, with a new `velero.io/restore-name` | yes; for a permit, only that label |
@@ -35,7 +36,7 @@ effect there, and a parent cannot adopt the object until it is removed. One gap 
 The controller recreates the Pod.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from apis.copyhold.policy import LIST_DEPTH
 from apis.intent import Protection
@@ -95,7 +96,7 @@ def protection(controller_namespaces: Sequence[str] = ()) -> AdmissionPolicy:
         },
         variables=_variables(controller_namespaces),
         eager=("self", "marks", "oldMarks", "held", "wasHeld", "parents", "binding", "platform", "sameMarks", "changed"),
-        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING, _YIELDING, _OWNING, _FREEZING),
+        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING, _YIELDING, _OWNING, _FREEZING, *_SIZE_LIMITS),
     )
 
 
@@ -351,9 +352,13 @@ _VARIABLES = {
         "(variables.permits.map(t, 'To end the permit, run: copyhold permit expire ' + t[2] + ' --namespace ' + t[1])"
         " + ['To find the permit, run: ' + variables.explain])[0]"
     ),
+    "locked": (
+        "object == null ? 'the object cannot be deleted'"
+        " : variables.fieldsOnly ? 'its protected fields cannot be changed' : 'the object cannot be changed'"
+    ),
     "remedy": (
         "variables.permits.size() > 0 || variables.holder.contains('the resourcepermit ')"
-        " ? 'the object cannot be changed while the permit is active. ' + variables.withoutPermit + variables.expire"
+        " ? variables.locked + ' while the permit is active. ' + variables.withoutPermit + variables.expire"
         " : variables.change + variables.backup + '. For other options, run: ' + variables.explain"
     ),
 }
@@ -426,18 +431,55 @@ _OWNING = Validation(
         " : ', or ask for the verb delete on ' + request.resource.resource + ' in all namespaces')"
     ),
 )
-_BECOMES_IMMUTABLE = (
-    "(request.kind.group == '' && request.kind.kind in ['ConfigMap', 'Secret']"
-    " && object.?immutable.orValue(false) && !oldObject.?immutable.orValue(false))"
+_HAS_DATA = "request.kind.group == '' && request.kind.kind in ['ConfigMap', 'Secret']"
+_BECOMES_IMMUTABLE = f"({_HAS_DATA} && object.?immutable.orValue(false) && !oldObject.?immutable.orValue(false))"
+_MAY_FREEZE = (
+    f"({IS_MANAGER} ? !{IS_RESTRICTED} || variables.guards.size() == 0"
+    f" : variables.binding.size() == 0 || (variables.platform.size() == 0 && {MAY_DELETE_RECORDS}))"
 )
 _FREEZING = Validation(
-    expression=(
-        f"variables.ending || !variables.wasHeld || object == null || !{_BECOMES_IMMUTABLE} || ({IS_MANAGER}"
-        f" ? !{IS_RESTRICTED} || variables.guards.size() == 0 : variables.binding.size() == 0)"
-    ),
+    expression=f"variables.ending || !variables.wasHeld || object == null || !{_BECOMES_IMMUTABLE} || {_MAY_FREEZE}",
     message="the object is protected, and its parent could not update it if it were immutable",
     explain=(
         "variables.what + ' is protected by ' + variables.holder"
         " + ', which could not update an immutable object: leave the field immutable unset'"
     ),
+)
+
+
+def _bytes_in(entries: str, *, scale: str = "") -> str:
+    """CEL: the size of the keys and values of an optional map. `size()` of a string would count characters."""
+    return f"{entries}.orValue({{}}).map(k, k.size() + bytes({entries}.value()[k]).size(){scale}).sum()"
+
+
+def _data_size(thing: str) -> str:
+    decoded = " * 3 / 4"
+    secret = _bytes_in(f"{thing}.?data", scale=decoded)
+    config_map = f"{_bytes_in(f'{thing}.?data')} + {_bytes_in(f'{thing}.?binaryData', scale=decoded)}"
+    return f"(request.kind.kind == 'Secret' ? {secret} : {config_map})"
+
+
+def _annotations_size(thing: str) -> str:
+    return _bytes_in(f"{thing}.metadata.?annotations")
+
+
+def _size_limit(what: str, kib: int, size: Callable[[str], str], *, changes: str) -> Validation:
+    """Keeps half of a limit of the API server free for the parents. The size is computed only if `changes` is true."""
+    grows = f"[{size('object')}].exists(total, total > {kib * 1024} && total > {size('oldObject')})"
+    return Validation(
+        expression=(
+            f"variables.ending || !variables.wasHeld || object == null || !({changes}) || !{grows}"
+            f" || {_MAY_FREEZE} || (!{IS_MANAGER} && variables.overwrites)"
+        ),
+        message=f"the object is protected, and only its parent can grow its {what} beyond {kib} KiB",
+        explain=(
+            "variables.what + ' is protected by ' + variables.holder"
+            f" + ', which needs space for its own changes: keep the {what} within {kib} KiB, or use another object'"
+        ),
+    )
+
+
+_SIZE_LIMITS = (
+    _size_limit("data", 512, _data_size, changes=f"{_HAS_DATA} && !({BODY_KEPT})"),
+    _size_limit("annotations", 128, _annotations_size, changes=f"!({same('annotations')})"),
 )

@@ -29,6 +29,7 @@ from policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy, TenantSource, co
 ANY_CHANGE_MATTERS = frozenset(
     {
         Reason.FIELD_TAKEN,
+        Reason.INVALID,
         Reason.PROTECTED,
         Reason.TERMINATING,
         Reason.CONDITION_NOT_MET,

@@ -9,7 +9,8 @@
 | `failed to create typed patch object`, with any code (500 in practice) | Invalid, naming the field |
 | an apply with a value that cannot be decoded (500) | Invalid |
 | other 422 | Rejected, with the fields |
-| 400, 405, 413; `request is too large` | Invalid |
+| 400, 405 | Invalid |
+| 413; `request is too large` | TooLarge |
 | 415 for an apply | Invalid(ApplyUnsupported) |
 | 403 because the kind's CRD is being deleted | Blocked(KindUnknown) |
 | 401, other 403 | Forbidden; QuotaExceeded for a ResourceQuota; ImpersonationDenied |
@@ -42,6 +43,7 @@ from apis.problems import (
     QuotaExceeded,
     Rejected,
     Stale,
+    TooLarge,
     Unavailable,
 )
 from apis.reasons import Reason
@@ -244,7 +246,7 @@ def _undecodable(answer: _Answer) -> Problem | None:
 
 def _too_large(answer: _Answer) -> Problem | None:
     if answer.code == 413 or (answer.code >= 500 and _TOO_LARGE.search(answer.text)):
-        return Invalid(Reason.INVALID, f"{answer.request.subject}: the object is too large for the API server")
+        return TooLarge(Reason.INVALID, f"{answer.request.subject}: the object is too large for the API server")
     return None
 
 

@@ -34,6 +34,7 @@ _DELETED = State.WAITING, "Wait for the deletion. If it lasts, check the finaliz
 _FORGOTTEN = State.WAITING, "None. The target no longer exists, and Copyhold removes it from the inventory."
 _REASONS: Mapping[Reason, tuple[State, str]] = {
     **dict.fromkeys(AUTHOR, (State.FAILED, "Correct the parent or its Template. Copyhold does not retry until then.")),
+    Reason.INVALID: (State.FAILED, "Correct the parent or its Template, or the live object if the message offers that."),
     Reason.FOREIGN: (State.FAILED, "Rename the target, or set policy.creation: Merge if the message offers that."),
     Reason.PROTECTED: (State.FAILED, "Rename or remove the target, because another parent protects the object."),
     Reason.FIELD_TAKEN: (State.FAILED, "Stop applying the field, or set policy.force: true if the message offers that."),

@@ -5,7 +5,7 @@ from datetime import datetime
 from operator import attrgetter
 
 from apis.intent import Creation
-from apis.problems import Conflict, Forbidden, Gone, Invalid, Problem, Stale
+from apis.problems import Conflict, Forbidden, Gone, Invalid, Problem, Rejected, Stale, TooLarge
 from apis.reasons import KEPT, Reason
 from apis.record import MESSAGE_LIMIT, SHARED, Record
 from policy.kube.conditions import cut
@@ -13,13 +13,14 @@ from policy.kube.timestamps import format_time
 from policy.plan.decide import OLD_KEYS, TRIED, Decision, Item, Owner, Verb, conflict_basis, spares_keys
 from policy.plan.messages.remedies import field_taken
 from policy.plan.ownership.exceptions import override_message
-from policy.plan.ownership.precedence import sharing_note
+from policy.plan.ownership.precedence import locks, sharing_note
 from policy.plan.ownership.provenance import is_managed
 from policy.plan.ownership.takeovers import takeover_note, was_taken
 from policy.plan.subjects import recorded_people
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 
+OTHER_CLIENTS = "fields of other clients may be the cause: correct them in the live object, or correct the target"
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
 
 _RENDERING = ("unit", "tenant", "group_id", "item", "item_digest", "sharers", "scope", "basis", "generated", "templated")
@@ -308,7 +309,18 @@ def _may_have_landed(problem: Problem) -> bool:
 def _failure_message(problem: Problem, item: Item, desired: Desired, owner: Owner) -> str:
     if isinstance(problem, Gone) and problem.what == "namespace":
         return f"{problem}: create the namespace"
+    if _may_be_due_to_clients(problem, item, owner):
+        return f"{problem}; {OTHER_CLIENTS}"
     return _conflict_message(problem, item, desired, owner) if isinstance(problem, Conflict) else str(problem)
+
+
+def _may_be_due_to_clients(problem: Problem, item: Item, owner: Owner) -> bool:
+    """Whether the server has rejected the merged object, and that object is open to other clients."""
+    is_about_result = isinstance(problem, TooLarge) or (isinstance(problem, Rejected) and not problem.immutable)
+    if not is_about_result or item.live is None:
+        return False
+    mine = item.live.held_by(owner.manager)
+    return mine is None or mine.mark != "created" or not locks(mine, item.key)
 
 
 def _conflict_message(problem: Conflict, item: Item, desired: Desired, owner: Owner) -> str:

@@ -7,8 +7,8 @@ from policy.ssa.baseline_values import value_at
 from policy.ssa.entries import entries_of, is_own, keeper, own_entry
 from policy.ssa.field_sets import Field, Fields, fields_of, named, with_ancestors, within
 from policy.ssa.merge_lists import merged_paths
-from policy.ssa.ownership import entry_of, field_manager
-from policy.ssa.payload import Desired
+from policy.ssa.ownership import MANAGER_PREFIX, entry_of, field_manager
+from policy.ssa.payload import Desired, digest_of
 from policy.ssa.take_over import TakeOver
 from policy.ssa.transfer import Transfer, inherited, rendered
 from policy.ssa.writers import REPLICAS, is_parent, without_marks
@@ -24,21 +24,46 @@ def over_local_parents(found: Manifest, desired: Desired, holder: str, local: Co
     return Transfer(passing, previous=frozenset(map(field_manager, local)))
 
 
-def over_co_owners(found: Manifest, desired: Desired, holder: str, parents: Collection[str], *, locked: bool) -> Transfer:
+def over_co_owners(
+    found: Manifest, desired: Desired, holder: str, parents: Collection[str], *, locked: bool, only: str | None = None
+) -> Transfer:
     """The transfer from the clients that own a protected field beside the parent, apart from the other `parents`.
 
     Admission lets any user apply the present value. That would block a change of the field, and keep it in a `locked` object
     after its removal. The replicas stay, because that is how a workload is handed to an autoscaler.
+    `only` limits the transfer to a result of `exclusive_fields`.
     """
     fields = changed_fields(found, desired, _applied(found, holder))
     if locked:
         fields |= _dropped(found, desired, holder) - REPLICAS
+    if only is not None:
+        fields = _listed(fields, only)
 
     def passing(entry: Manifest) -> Fields:
         return frozenset() if _belongs_to(entry, (holder, *parents)) else fields
 
     owners = (entry.get("manager", "") for entry in entries_of(found) if fields_of(entry) & passing(entry))
     return Transfer(passing, previous=frozenset(owners), from_subresources=True)
+
+
+def exclusive_fields(found: Manifest, holder: str, earlier: str) -> str:
+    """The digests of the parent's fields that no client owns, or that are in the `earlier` result.
+
+    A client that owns one of them later has come after the parent. managedFields cannot show that, because users can edit them.
+    """
+    applied = without_marks(_applied(found, holder))
+    clients = (entry for entry in entries_of(found) if not entry.get("manager", "").startswith(MANAGER_PREFIX))
+    exclusive = (applied - fields_of(*clients)) | _listed(applied, earlier)
+    return " ".join(sorted(map(_digest, exclusive)))
+
+
+def _listed(fields: Fields, digests: str) -> Fields:
+    known = set(digests.split())
+    return frozenset(field for field in fields if _digest(field) in known)
+
+
+def _digest(field: Field) -> str:
+    return digest_of(field)[:8]
 
 
 def _applied(found: Manifest, holder: str) -> Fields:

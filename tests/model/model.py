@@ -252,6 +252,8 @@ def write(world, parent, key, target, *, created):
     need(ECHO not in live.managers or "take" not in target.policy)
     need(live.extra != UNKNOWN or target.value not in (WIDE, ADDED))
     rivals = live.managers - {parent} if live.value != value else frozenset()
+    # The model does not record whether the client or the adoption came first.
+    need(ECHO not in rivals or not claim or claim.created or not claim.policy & PROTECTIONS)
     if rivals & above or not overwrites(world, parent, key, target, rivals - yielding(world, parent, key, created=created)):
         world.situations.add("a tenant cannot overwrite the platform" if rivals & above else "a field is taken")
         if above & world.guards(key).keys():

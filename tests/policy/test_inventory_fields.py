@@ -51,6 +51,7 @@ STORED = {
     **dict.fromkeys(("cluster_scoped", "created", "pending", "ok", "generated", "original", "templated"), True),
     **dict.fromkeys(("last_apply", "gone"), TIME),
     "scope": "Tenant",
+    "exclusive": "digests",
     "ref": Ref("apps", "v2", "Deployment", "solar", "web"),
     "reason": Reason.FOREIGN,
     "policy": Policy(**STORED_POLICY),

@@ -20,6 +20,7 @@ from manager.reconcile.applying.ssa import (
 from manager.reconcile.applying.transfer import inherit
 from manager.reconcile.applying.writing import write
 from policy.plan.decide import Decision, Owner, Verb
+from policy.plan.ownership.transfers import with_exclusive_fields
 from policy.plan.records import applied_record, joined_record, settle
 from policy.plan.writing.write_options import marks_update
 from policy.ssa.ownership import Live, field_manager, observe, summarize
@@ -60,7 +61,8 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     if applied.created and not options.holds():
         return await _undo(options, owner, decision, observe(applied.object))
     after = summarize(applied.object)
-    return Outcome(decision, applied_record(decision, owner, after, options.now()), live=after, wrote=True)
+    record = with_exclusive_fields(applied_record(decision, owner, after, options.now()), decision, owner, applied.object)
+    return Outcome(decision, record, live=after, wrote=True)
 
 
 async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Conflict) -> Outcome:

@@ -6,13 +6,14 @@ from dataclasses import replace
 from apis.intent import Creation
 from apis.meta import Manifest
 from apis.reasons import Reason
+from apis.record import Record
 from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.ownership.precedence import locks, overridden
 from policy.plan.ownership.takeovers import previous_roles, takeover_note, unfinished
 from policy.ssa.entries import entries_of, own_entry
 from policy.ssa.field_sets import Fields, fields_of
 from policy.ssa.hand_over import from_parents
-from policy.ssa.overriding import evicted, over_co_owners, over_local_parents
+from policy.ssa.overriding import evicted, exclusive_fields, over_co_owners, over_local_parents
 from policy.ssa.ownership import Holding, observe
 from policy.ssa.payload import Desired
 from policy.ssa.predecessor import from_replication
@@ -39,10 +40,25 @@ def _overrides(decision: Decision, owner: Owner) -> bool:
 
 
 def _co_owned_holding(decision: Decision, owner: Owner) -> Holding | None:
-    """The parent's holding, if it has co-owners. Those of an adopted object may have been there first."""
+    """The parent's holding, if it has co-owners that may have to yield."""
     live = decision.item.live
-    mine = live.held_by(owner.manager) if live is not None and decision.created else None
+    may_take = decision.created or _exclusive(decision.item)
+    mine = live.held_by(owner.manager) if live is not None and may_take else None
     return mine if mine is not None and mine.co_owned else None
+
+
+def _exclusive(item: Item) -> str:
+    """`Record.exclusive`, if it is about the live object."""
+    record = item.record
+    return record.exclusive if record is not None and item.live is not None and record.uid == item.live.uid else ""
+
+
+def with_exclusive_fields(record: Record, decision: Decision, owner: Owner, applied: Manifest) -> Record:
+    """The record after an apply, with the fields of an adopted object in which no client was there first."""
+    is_permanent = owner.traits.has_groups and owner.traits.in_controller and not owner.temporary
+    if decision.created or not record.policy.protect or not is_permanent:
+        return record
+    return replace(record, exclusive=exclusive_fields(applied, owner.manager, _exclusive(decision.item)))
 
 
 def _succeeds_replication(decision: Decision, owner: Owner) -> bool:
@@ -113,7 +129,10 @@ def _overriding_transfers(decision: Decision, desired: Desired, owner: Owner, fo
         yield over_local_parents(found, desired, owner.manager, local, created=decision.created)
     if mine := _co_owned_holding(decision, owner):
         parents = [hold.manager for hold in (*item.held, *item.above, *item.below)]
-        yield over_co_owners(found, desired, owner.manager, parents, locked=locks(mine, item.key))
+        if decision.created:
+            yield over_co_owners(found, desired, owner.manager, parents, locked=locks(mine, item.key))
+        else:
+            yield over_co_owners(found, desired, owner.manager, parents, locked=False, only=_exclusive(item))
 
 
 def _local_author(item: Item) -> str:

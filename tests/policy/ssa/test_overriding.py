@@ -5,7 +5,7 @@ import pytest
 from apis.meta import LISTS_PREFIX, MANAGED, PARENT_PREFIX
 from policy.ssa.entries import UNKNOWN, entries_of, own_entry
 from policy.ssa.field_sets import fields_of, readable
-from policy.ssa.overriding import evicted, over_co_owners, over_local_parents
+from policy.ssa.overriding import evicted, exclusive_fields, over_co_owners, over_local_parents
 from policy.ssa.transfer import inherited
 from tests.policy.ssa.test_take_over import owned, stored, wanting, wrote
 from tests.support.build import MANAGER, OTHER, hold
@@ -85,3 +85,18 @@ def test_an_evicted_parent_leaves_no_entry_and_no_co_owner():
     assert LOCAL not in [entry["manager"] for entry in entries_of(after)]
     assert owned(after) == f".data.a .data.shared {LABEL} {label}"
     assert [left(after, name) for name in (UNKNOWN, "kubectl", PLATFORM)] == [".secrets .type", ".data.own .type", ".data.shared"]
+
+
+@pytest.mark.parametrize(
+    ("first", "expected"),
+    [
+        pytest.param(wrote("helm", ".data.own"), ".data.own", id="the client came later"),
+        pytest.param(wrote("helm", ".data.changed"), ".data.changed .data.own", id="the client came first"),
+        pytest.param(wrote(PLATFORM, ".data.changed", "Apply"), ".data.own", id="only another parent came first"),
+    ],
+)
+def test_a_client_of_an_adopted_object_loses_only_the_fields_that_the_parent_had_first(first, expected):
+    found = shared_with(wrote("helm", ".data.changed .data.own", "Apply"))
+    exclusive = exclusive_fields(found, MANAGER, exclusive_fields(shared_with(first), MANAGER, ""))
+    transfer = over_co_owners(found, DESIRED, MANAGER, [], locked=False, only=exclusive)
+    assert left(inherited(found, own_entry(MANAGER, "v1"), transfer), "helm") == expected

@@ -1,0 +1,57 @@
+"""A bound user leaves space for the parent in an object with `protection: Fields`."""
+
+from base64 import b64encode
+
+import pytest
+
+from apis.meta import ORIGIN_PREFIX
+from tests.manager.admission.actors import with_metadata
+from tests.support.names import fresh
+
+KIB = 1024
+
+
+def held(bench, kind="ConfigMap", title="GlobalTenantResource//platform", **body):
+    thing, uid = bench.object(kind=kind, **body), fresh("uid")
+    origin = f"{kind}./{bench.namespace}/{thing['metadata']['name']} created Fields {title}"
+    return bench.held(with_metadata(thing, {}, {f"{ORIGIN_PREFIX}{uid}": origin}), parent=uid)
+
+
+def encoded(size):
+    return b64encode(bytes(size)).decode()
+
+
+FILLINGS = {
+    "data": ("ConfigMap", 512, lambda size: {"data": {"own": "x" * size}}),
+    "wide characters": ("ConfigMap", 512, lambda size: {"data": {"own": "\U0001f600" * (size // 4)}}),
+    "long keys": ("ConfigMap", 512, lambda size: {"data": {f"{at:0128}": "x" * 128 for at in range(size // 256)}}),
+    "both maps": ("ConfigMap", 512, lambda size: {"data": {"a": "x" * (size // 2)}, "binaryData": {"b": encoded(size // 2)}}),
+    "Secret": ("Secret", 512, lambda size: {"data": {"own": encoded(size)}}),
+    "stringData": ("Secret", 512, lambda size: {"stringData": {"own": "x" * size}}),
+    "annotations": ("ServiceAccount", 128, lambda size: {"metadata": {"annotations": {"own": "x" * size}}}),
+}
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("filling", FILLINGS)
+def test_a_user_can_fill_only_half_of_a_limit(bench, filling):
+    kind, limit, patch = FILLINGS[filling]
+    thing = held(bench, kind)
+    bench.user.merge_patch(thing, patch((limit - 1) * KIB)).expect(200)
+    assert f"{limit} KiB" in bench.user.merge_patch(thing, patch((limit + 1) * KIB)).expect(403).message
+
+
+@pytest.mark.essential
+def test_a_larger_object_can_change_without_growing(bench):
+    thing = held(bench, data={"platform": "x" * 1000 * KIB})
+    bench.account.merge_patch(thing, {"data": {"own": "12"}}).expect(200)
+    bench.user.merge_patch(thing, {"data": {"own": "34"}, "metadata": {"annotations": {"own": "1"}}}).expect(200)
+    bench.user.merge_patch(thing, {"data": {"own": "345"}}).expect(403)
+
+
+@pytest.mark.essential
+def test_a_local_parent_does_not_limit_an_administrator(bench):
+    thing = held(bench, title=f"TenantResource/{bench.namespace}/team")
+    large = {"data": {"own": "x" * 600 * KIB}}
+    bench.owner().merge_patch(thing, large).expect(403)
+    bench.user.merge_patch(thing, large).expect(200)
