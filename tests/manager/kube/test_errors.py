@@ -18,6 +18,7 @@ from apis.problems import (
     Problem,
     Rejected,
     Stale,
+    TooLarge,
     Unavailable,
 )
 from apis.reasons import Reason
@@ -62,11 +63,11 @@ TYPED = "failed to create typed patch object (team/limits; apps/v1, Kind=Deploym
         pytest.param(410, status("too old resource version"), Expired, Reason.UNAVAILABLE, id="an expired version"),
         pytest.param(413, b"", Unavailable, Reason.UNAVAILABLE, id="too large for a proxy"),
         pytest.param(
-            413, status("Request entity too large: limit is 3145728"), Invalid, Reason.INVALID, id="too large for the API"
+            413, status("Request entity too large: limit is 3145728"), TooLarge, Reason.INVALID, id="too large for the API"
         ),
-        pytest.param(500, status("etcdserver: request is too large"), Invalid, Reason.INVALID, id="too large for etcd"),
+        pytest.param(500, status("etcdserver: request is too large"), TooLarge, Reason.INVALID, id="too large for etcd"),
         pytest.param(
-            500, status("rpc error: trying to send message larger than max"), Invalid, Reason.INVALID, id="too large for grpc"
+            500, status("rpc error: trying to send message larger than max"), TooLarge, Reason.INVALID, id="too large for grpc"
         ),
         pytest.param(415, status("unsupported"), Invalid, Reason.APPLY_UNSUPPORTED, id="an API group without server-side apply"),
         pytest.param(422, status("spec.replicas: Invalid value"), Rejected, Reason.INVALID, id="an invalid value"),
