@@ -433,12 +433,17 @@ _OWNING = Validation(
 )
 _HAS_DATA = "request.kind.group == '' && request.kind.kind in ['ConfigMap', 'Secret']"
 _BECOMES_IMMUTABLE = f"({_HAS_DATA} && object.?immutable.orValue(false) && !oldObject.?immutable.orValue(false))"
-_MAY_FREEZE = (
-    f"({IS_MANAGER} ? !{IS_RESTRICTED} || variables.guards.size() == 0"
-    f" : variables.binding.size() == 0 || (variables.platform.size() == 0 && {MAY_DELETE_RECORDS}))"
-)
+_ADMINISTERS = f"(!{IS_MANAGER} && variables.platform.size() == 0 && {MAY_DELETE_RECORDS})"
+
+
+def _unless_unbound(refused: str) -> str:
+    """CEL: allows all but the `refused` updates by a bound user, or for a local parent of the platform's object."""
+    unbound = f"({IS_MANAGER} ? !{IS_RESTRICTED} || variables.guards.size() == 0 : variables.binding.size() == 0)"
+    return f"variables.ending || !variables.wasHeld || object == null || {unbound} || !({refused}) || {_ADMINISTERS}"
+
+
 _FREEZING = Validation(
-    expression=f"variables.ending || !variables.wasHeld || object == null || !{_BECOMES_IMMUTABLE} || {_MAY_FREEZE}",
+    expression=_unless_unbound(_BECOMES_IMMUTABLE),
     message="the object is protected, and its parent could not update it if it were immutable",
     explain=(
         "variables.what + ' is protected by ' + variables.holder"
@@ -467,10 +472,7 @@ def _size_limit(what: str, kib: int, size: Callable[[str], str], *, changes: str
     """Keeps half of a limit of the API server free for the parents. The size is computed only if `changes` is true."""
     grows = f"[{size('object')}].exists(total, total > {kib * 1024} && total > {size('oldObject')})"
     return Validation(
-        expression=(
-            f"variables.ending || !variables.wasHeld || object == null || !({changes}) || !{grows}"
-            f" || {_MAY_FREEZE} || (!{IS_MANAGER} && variables.overwrites)"
-        ),
+        expression=_unless_unbound(f"{changes} && {grows} && ({IS_MANAGER} || !variables.overwrites)"),
         message=f"the object is protected, and only its parent can grow its {what} beyond {kib} KiB",
         explain=(
             "variables.what + ' is protected by ' + variables.holder"
