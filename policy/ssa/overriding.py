@@ -13,6 +13,9 @@ from policy.ssa.take_over import TakeOver
 from policy.ssa.transfer import Transfer, inherited, rendered
 from policy.ssa.writers import REPLICAS, is_parent, without_marks
 
+MAX_EXCLUSIVE = 100
+"""The fields in one record. A tenant may choose the number of keys in a source, and must not fill the inventory with them."""
+
 
 def over_local_parents(found: Manifest, desired: Desired, holder: str, local: Collection[str], *, created: bool) -> Transfer:
     """The transfer from the `local` parents of the fields that an apply changes, and that a created target loses."""
@@ -54,7 +57,7 @@ def exclusive_fields(found: Manifest, holder: str, earlier: str) -> str:
     applied = without_marks(_applied(found, holder))
     clients = (entry for entry in entries_of(found) if not entry.get("manager", "").startswith(MANAGER_PREFIX))
     exclusive = (applied - fields_of(*clients)) | _listed(applied, earlier)
-    return " ".join(sorted(map(_digest, exclusive)))
+    return " ".join(sorted(map(_digest, exclusive))[:MAX_EXCLUSIVE])
 
 
 def _listed(fields: Fields, digests: str) -> Fields:

@@ -96,18 +96,18 @@ def _replaced_values(item: Item, desired: Desired, owner: Owner, found: Manifest
     # A client that has written a field during the permit replaces the earlier clients.
     newer = client_values(found, changed - owned_fields(found, (*permits, *parents))) | unowned_values(found, desired.manifest)
     newer |= unrecorded_values(found, desired.manifest, owner.manager)
-    rewritten = {field for _, field in newer}
-    return {key: value for key, value in values.items() if not (is_client(key[0]) and key[1] in rewritten)} | newer
+    return _without_clients(values, frozenset(field for _, field in newer)) | newer
 
 
 def _current_values(found: Manifest, permit: Holding, permits: list[Holding], fields: Fields) -> Values:
     """A permit's record, without the clients' values of fields that a client has since removed, or another permit has retaken."""
     lost = fields - owned_fields(found, [permit])
     outdated = (lost & owned_fields(found, permits)) | (lost - rendered(lost, found))
-    recorded = recorded_values(found, [permit], fields)
-    return {
-        (writer, field): value for (writer, field), value in recorded.items() if not (is_client(writer) and field in outdated)
-    }
+    return _without_clients(recorded_values(found, [permit], fields), outdated)
+
+
+def _without_clients(values: Values, fields: Fields) -> Values:
+    return {(writer, field): value for (writer, field), value in values.items() if not (is_client(writer) and field in fields)}
 
 
 def _check_alone(item: Item, found: Manifest, fields: Fields) -> None:
