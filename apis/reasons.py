@@ -80,7 +80,7 @@ class Reason(StrEnum):
     SNAPSHOT_TOO_LARGE = "SnapshotTooLarge"
     DRY_RUN_FAILED = "ResourceDryRunFailed"
     REVOCATION_INCOMPLETE = "RevocationIncomplete"  # the permit has ended, but an object that granted access still exists
-    REMOVED_BY_MANAGER = "RemovedByManager"  # the controller revoked it, because the ServiceAccount no longer could
+    REMOVED_BY_MANAGER = "RemovedByManager"  # the controller or a parent's ServiceAccount revoked it, not the runner
     TRAIL_BROKEN = "TrailBroken"  # the audit trail does not match its signatures, so nothing is applied
 
     # Warnings of a permit template that is Ready.

@@ -5,6 +5,8 @@
 | a later output has replaced | after `GRACE`, unless a target needs it |
 | has the annotation `ENDS_WITH_PARENT` | after its parent; for a template, also after the targets of its permits |
 | is deleted | after `GRACE`, or after its parent if that is deleted too; a prune role also after the targets that need it |
+
+Of a permit template, only the prune roles outlive their deletion. They stay until its permits have released their targets.
 """
 
 import asyncio
@@ -124,6 +126,8 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             for key in self._cache.roles_by_parent:
                 self.changed(key)
         elif parent in self._cache.roles_by_parent:
+            if is_template(parent):  # its deletion has no grace period, and a permit may just have started
+                self._checks.outdate(parent)
             self._queue.follow(parent)
 
     async def _reconcile(self, key: Key) -> None:
@@ -149,9 +153,10 @@ class GeneratedRoleLoop(StatusLoop[Key]):
                 version = metadata["resourceVersion"]
                 await self._cluster.delete(resource, key.namespace, key.name, uid=metadata["uid"], resource_version=version)
                 log.info("generated role deleted", role=str(key))
-            elif not is_template(owner):  # the controller revokes permits without their roles
+            elif is_prune_role(key) or not is_template(owner):
                 # RBAC needs neither `bind` nor `escalate` for a finalizer.
-                await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=await self._guards(owner, metadata))
+                is_guarded = await self._guards(key, owner, metadata)
+                await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=is_guarded)
         except Forbidden as problem:
             log.warning(self.failure, role=str(key), reason=str(problem.reason), message=str(problem))
             self.later(key, FORBIDDEN_DELAY)
@@ -159,11 +164,16 @@ class GeneratedRoleLoop(StatusLoop[Key]):
     def _is_cached(self, owner: Key) -> bool:
         return owner in self._cache.template_keys or self._cache.find(owner) is not None
 
-    async def _guards(self, owner: Key, metadata: Manifest) -> bool:
+    async def _guards(self, key: Key, owner: Key, metadata: Manifest) -> bool:
         """Whether a role needs the finalizer. The cache may lag, or lack the parent's API group."""
         if self._is_cached(owner):
             return True
-        return FINALIZER in (metadata.get("finalizers") or ()) and await read_owner(self._cluster, owner) is not None
+        if FINALIZER not in (metadata.get("finalizers") or ()):
+            return False
+        if is_template(owner) and await self._checks.waiting_runners(key, owner):
+            self.later(key, NEEDED_DELAY)
+            return True
+        return await read_owner(self._cluster, owner) is not None
 
     async def _has_ended(self, key: Key, owner: Key, metadata: Manifest) -> bool:
         """Whether a role ends with its parent, and that parent is deleted."""
@@ -227,8 +237,8 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             self._noticed[key] = metadata["uid"], self._now()
         parent = self._cache.find(owner)
         is_exposed = bool(owner.namespace or (parent and exposure(parent, self._cache.tenancy.owner)))
-        is_overdue = is_exposed and self._now() >= self._noticed[key][1] + TENANT_LIMIT
-        if is_overdue or self._is_in_deleted_namespace(key):
+        is_late = self._now() >= self._noticed[key][1] + TENANT_LIMIT
+        if (is_exposed and is_late) or self._is_in_deleted_namespace(key):
             return 0.0
 
         deleted = parse_time(metadata["deletionTimestamp"])
@@ -236,10 +246,17 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         grace_end = self._now() if is_edited_away(key, self._cache.roles) else deleted + GRACE
         if awaits_parent(parent, grace_end, self._now()):
             return RECHECK_DELAY
-        if is_prune_role(key) and not self._is_applied_again(key, deleted) and await self._checks.is_needed(key, owner):
+        if is_prune_role(key) and not self._is_applied_again(key, deleted) and await self._is_needed(key, owner, is_late=is_late):
             return NEEDED_DELAY
         # The cache may lag, or lack the parent's API group.
         return RECHECK_DELAY if awaits_parent(await read_owner(self._cluster, owner), grace_end, self._now()) else 0.0
+
+    async def _is_needed(self, key: Key, owner: Key, *, is_late: bool) -> bool:
+        """Whether a target needs a deleted prune role. A template may be deleted too, so the records show an exposed runner."""
+        if not is_template(owner):
+            return await self._checks.is_needed(key, owner)
+        homes = {runner.partition("/")[0] for runner in await self._checks.waiting_runners(key, owner)}
+        return any(not is_late or home not in self._cache.tenancy.owner for home in homes)
 
     def _is_applied_again(self, key: Key, deleted: datetime) -> bool:
         """Whether an output has named a prune role after its deletion, as in a revert. It can be created only after its end."""

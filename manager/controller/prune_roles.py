@@ -18,8 +18,8 @@ from manager.controller.inventories import Inventories
 from manager.kube.interfaces import ClusterReader, Resource
 from manager.kube.resources import RBAC_RESOURCES
 from policy.rbac.generated import is_template
-from policy.rbac.permissions import Permission
-from policy.rbac.prune_roles import is_prune_role, needs_old_role, patch_permissions
+from policy.rbac.permissions import BINDINGS, Permission
+from policy.rbac.prune_roles import awaits_release, is_prune_role, needs_old_role, patch_permissions
 from policy.rbac.root_binding import current_prune_bindings, root_binding
 from policy.tenancy import terminating
 
@@ -77,14 +77,35 @@ class PruneRoleChecks:
         current = await self._permissions(each for each in bindings if not terminating(self._cache.roles.get(self._role(each))))
         return any(needs_old_role(record, old, current) for record in records)
 
+    async def waiting_runners(self, key: Key, template: Key) -> set[str]:
+        """The runners that need a template's prune role or binding to release a target. Raises the problems of reading."""
+        if not is_prune_role(key) or not (records := await self._records(template, key.namespace)):
+            return set()
+        granted = await self._permissions([key])
+        runners = {record.account for record in records if awaits_release(record, granted)}
+        if not runners or key[:2] not in BINDINGS:
+            return runners
+        binding = await self._reader.get(RBAC_RESOURCES[key.kind], key.namespace, key.name) or {}
+        return runners & {f"{subject.get('namespace')}/{subject['name']}" for subject in binding.get("subjects") or ()}
+
+    def outdate(self, owner: Key) -> None:
+        """Let the next check read the inventories again."""
+        if owner in self._reads:
+            self._reads[owner].time = None
+
     async def _has_permits(self, template: Key) -> bool:
         if any(_has_targets(permit, template) for permit in self._cache.permits(template.kind, template.name)):
             return True
-        try:  # the cache may lag, or lack permits
+        return bool(await self._read_permits(template))  # the cache may lag, or lack permits
+
+    async def _read_permits(self, template: Key) -> list[Parent]:
+        """The permits of a template that have targets."""
+        try:
             listing = await self._reader.list(_resource(PERMIT), template.namespace)
         except Gone:  # their CRD is deleted
-            return False
-        return any(_has_targets(Parent(PERMIT, permit), template) for permit in listing.items)
+            return []
+        permits = (Parent(PERMIT, permit) for permit in listing.items)
+        return [permit for permit in permits if _has_targets(permit, template)]
 
     def _role(self, key: Key) -> Key:
         """The role with the name of this object. A tenant cannot forge a ClusterRole, so that one counts first."""
@@ -118,11 +139,16 @@ class PruneRoleChecks:
         return read.result.get(namespace, ())
 
     async def _load(self, owner: Key) -> dict[str, list[Record]]:
-        parent = await read_owner(self._reader, owner, metadata=False)
-        if parent is None or parent.deleting:  # the finalizer then keeps all its roles
-            return {}
+        inventories = Inventories(self._reader, self._cache)
         by_namespace: dict[str, list[Record]] = {}
-        for record in (await Inventories(self._reader, self._cache).of(parent)).values():
-            for namespace in {"", record.key.namespace}:
-                by_namespace.setdefault(namespace, []).append(record)
+        for parent in await self._read_parents(owner):
+            for record in (await inventories.of(parent)).values():
+                for namespace in {"", record.key.namespace}:
+                    by_namespace.setdefault(namespace, []).append(record)
         return by_namespace
+
+    async def _read_parents(self, owner: Key) -> list[Parent]:
+        if is_template(owner):
+            return await self._read_permits(owner)
+        parent = await read_owner(self._reader, owner, metadata=False)
+        return [] if parent is None or parent.deleting else [parent]  # the finalizer keeps all roles of a deleted one

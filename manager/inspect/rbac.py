@@ -29,7 +29,17 @@ from policy.plan.messages.failures import some
 from policy.rbac.generated import ANNOTATIONS, LABELS, TEMPLATES, role_name
 from policy.rbac.needs import Outline, ResourceName, RoleScope, needs, read_kinds, source_kind, written_kinds
 from policy.rbac.outlines import of_parent, of_permit_template
-from policy.rbac.permissions import BINDINGS, ROLES, GroupKind, annotated, rbac_object, roles_and_bindings, watch_role
+from policy.rbac.permissions import (
+    BINDINGS,
+    ROLES,
+    GroupKind,
+    annotated,
+    by_namespace,
+    rbac_object,
+    roles_and_bindings,
+    rules,
+    watch_role,
+)
 from policy.rbac.placeholders import UNKNOWN, is_fixed
 from policy.rbac.prune_roles import with_prune_roles
 from policy.rbac.root_binding import cluster_roles, with_root_binding
@@ -203,14 +213,17 @@ class _Builder:
         found = needs(outline, await self._resources(subject, outline))
         watch = watch_role(f"{name}:watch", found.resources)
         prunes = subject.kind not in TEMPLATES and name == role_name(subject)  # the targets are in its own inventory
+        releasing = found.releasing if subject.kind in TEMPLATES else set()
         if subject.namespace:
             objects = list(roles_and_bindings(name, identity, found.permissions))
             if prunes:
                 is_complete = not outline.confined or subject.namespace in self.cache.tenancy.owner
                 objects = list(with_prune_roles(with_root_binding(objects, subject, identity, complete=is_complete), identity))
+            elif releasing:
+                objects = list(with_prune_roles(objects, identity, rules(by_namespace(releasing)[subject.namespace])))
             objects += [watch] if watch else []
         else:
-            objects = cluster_roles(name, identity, found.permissions, watch, prunes=prunes)
+            objects = cluster_roles(name, identity, found.permissions, watch, prunes=prunes, releasing=releasing)
             self._warn_of_absent(
                 subject, {Ref.of(each).namespace for each in objects} - {"", identity.namespace}, outline, identity
             )

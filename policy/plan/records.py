@@ -171,8 +171,9 @@ def _settle_unwanted(decision: Decision, owner: Owner) -> Record | None:
     if decision.reason == Reason.UNRESOLVED:
         if _never_created(record, reading := decision.item.condition):
             return None
-        if isinstance(reading, Problem) and not owner.traits.in_controller:  # no other signal shows that the pruning waits
-            hint = f"; {DELETED_NAMESPACE}" if isinstance(reading, Forbidden) and record.ref.namespace else ""
+        is_library = not owner.traits.in_controller
+        if isinstance(reading, Problem) and (is_library or owner.temporary):  # no other signal shows that the pruning waits
+            hint = f"; {DELETED_NAMESPACE}" if is_library and isinstance(reading, Forbidden) and record.ref.namespace else ""
             return replace(record, ok=False, reason=reading.reason, message=_cut(f"{reading}{hint}"))
         return record
     waits = decision.reason in (Reason.TERMINATING, Reason.DELETING)

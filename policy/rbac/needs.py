@@ -88,6 +88,7 @@ class Needs:
     resources: set[tuple[str, str]] = field(default_factory=set)
     warnings: list[str] = field(default_factory=list)
     gaps: list[str] = field(default_factory=list)  # those of the warnings that make the parent fail without other roles
+    releasing: set[Permission] = field(default_factory=set)  # those that release merged objects other than roles and bindings
 
 
 def targets_of(group: Group) -> Iterator[Manifest]:
@@ -220,6 +221,8 @@ class _Collector:
         if target.kind == _NAMESPACE and target.name in _OWN_NAMESPACE:  # it exists, so it can only be adopted
             names, unused = units, {"create", "delete"}
         self._use(target.kind, target.namespaces, names, set(WRITE) - unused)
+        if target.policy.creation is Creation.MERGE:
+            self._add_release(target.kind, self.resources[target.kind].plural, target.namespaces, names)
         if target.policy.recreate and "delete" not in unused:  # its dry run is a POST, which has no name
             self._use(target.kind, target.namespaces, [""], ["create"])
         if self.outline.fail_safe and self.resources[target.kind].namespaced:
@@ -237,6 +240,10 @@ class _Collector:
             self._warn(
                 target.place, f"a {kind.kind} is a parent itself, and the permissions for its targets are missing: {remedy}"
             )
+
+    def _add_release(self, kind: GroupKind, plural: str, namespaces: Iterable[str], names: Iterable[str]) -> None:
+        if kind not in ROLES | BINDINGS:  # the controller may patch these itself
+            self.found.releasing.update(map(Permission._make, product(namespaces, [kind[0]], [plural], names, ("get", "patch"))))
 
     def _add_assignment(self, namespace: _Target) -> None:
         """Add the permission to label a Namespace for a Tenant, unless a tenant could choose that Tenant."""
@@ -332,18 +339,22 @@ class _Collector:
             missing = [verb for verb in verbs if not Permission(namespace, group, record.resource, name, verb).is_among(planned)]
             self._grant(EVERYWHERE if anywhere else [namespace], group, record.resource, [name], missing)
             self.found.resources.add((group, record.resource))
+            if not (record.created or record.pending):
+                self._add_release((group, kind), record.resource, [namespace], [name])
             if "patch" in missing and (group, kind) in ROLES | BINDINGS and (self.incomplete or (released and record.uid)):
                 self._warn("status", f"to change {kind} {name}, the ServiceAccount needs the permissions in it: {_BY_HAND}")
 
     def result(self) -> Needs:
         permissions = self.found.permissions if self.outline.may_escalate else self._for_tenants()
+        releasing = {each for each in self.found.releasing if each.is_among(permissions)}
         if self.outline.may_escalate and self.outline.scope is RoleScope.CLUSTER:
             permissions = {each._replace(namespace="") for each in permissions}
+            releasing = {each._replace(namespace="") for each in releasing}
         self._warn_of_secrets(permissions)
         if any(each.verb == "bind" and not each.name for each in permissions):
             self._warn("", "the output has the verb bind without resourceNames, which can grant any role: review it")
         used = self.found.resources & {(each.group, each.resource) for each in permissions}
-        return Needs(permissions, used, list(dict.fromkeys(self.found.warnings)), self.found.gaps)
+        return Needs(permissions, used, list(dict.fromkeys(self.found.warnings)), self.found.gaps, releasing)
 
     def _warn_of_secrets(self, permissions: set[Permission]) -> None:
         places = {each.namespace for each in permissions if (each.group, each.resource, each.name) == ("", "secrets", "")}

@@ -1,6 +1,7 @@
 """The role with which a parent prunes a target after an edit has narrowed its generated role.
 
 Its name has a digest of its content, so an edit replaces it. The old role stays only for the targets that need it.
+That of a permit template only releases the objects that its permits have not created.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -27,11 +28,14 @@ def prune_rules(rules: Iterable[Manifest]) -> list[Manifest]:
     return [rule | {"verbs": [verb for verb in rule["verbs"] if verb in _VERBS]} for rule in writing]
 
 
-def with_prune_roles(objects: Iterable[Manifest], account: Identity) -> Iterator[Manifest]:
-    """The output of `roles_and_bindings`, with a prune role and its binding after each role that writes targets."""
+def with_prune_roles(objects: Iterable[Manifest], account: Identity, only: list[Manifest] | None = None) -> Iterator[Manifest]:
+    """The output of `roles_and_bindings`, with a prune role and its binding after each role that writes targets.
+
+    A local permit template has one role, and `only` has the rules of its prune role.
+    """
     pairs = iter(objects)
     for role, bound in zip(pairs, pairs, strict=True):
-        rules = prune_rules(role["rules"])
+        rules = prune_rules(role["rules"]) if only is None else only
         if not rules:
             yield from (role, bound)
             continue
@@ -79,8 +83,20 @@ def needs_old_role(record: Record, old: Collection[Permission], current: Collect
 
     For a withdrawn target, only cluster-wide permissions replace that role, because a tenant can forge those in a namespace.
     """
-    key = record.key
-    change = Permission(key.namespace, key.group, record.resource, key.name, "patch")
-    may_exist = bool(record.uid or record.pending) and not record.gone
+    change = _change(record)
     replacement = change if withdrawal(record) is None else change._replace(namespace="")
-    return may_exist and change.is_among(old) and not replacement.is_among(current)
+    return _may_exist(record) and change.is_among(old) and not replacement.is_among(current)
+
+
+def awaits_release(record: Record, granted: Collection[Permission]) -> bool:
+    """Whether a permit still has to release an object that it did not create, and needs these permissions for that."""
+    return _may_exist(record) and not record.created and _change(record).is_among(granted)
+
+
+def _change(record: Record) -> Permission:
+    key = record.key
+    return Permission(key.namespace, key.group, record.resource, key.name, "patch")
+
+
+def _may_exist(record: Record) -> bool:
+    return bool(record.uid or record.pending) and not record.gone

@@ -32,19 +32,29 @@ Roles = Mapping[Key, Manifest]
 
 
 def cluster_roles(
-    name: str, account: Identity, permissions: Collection[Permission], watch: Manifest | None, *, prunes: bool
+    name: str,
+    account: Identity,
+    permissions: Collection[Permission],
+    watch: Manifest | None,
+    *,
+    prunes: bool,
+    releasing: Collection[Permission] = (),
 ) -> list[Manifest]:
     """The root, and ClusterRoles with their bindings. With `prunes`, each role that writes targets has a prune role.
 
+    The prune roles of a permit template have only the permissions in `releasing`.
     A namespace admin can bind any role whose permissions they have. The name of a role therefore changes with its rules.
     """
-    objects = []
+    parts = []
     for namespace, granted in by_namespace(permissions).items():
-        parts = {GRANT: rules(granted), PRUNE: prune_rules(rules(granted)) if prunes else []}
-        for prefix, part in parts.items():
-            if part:
-                role = _with_digest(name, prefix, [account.user, part, bool(namespace)])
-                objects += [rbac_object("ClusterRole", role) | {"rules": part}, binding(role, "ClusterRole", account, namespace)]
+        parts += [(namespace, GRANT, rules(granted)), (namespace, PRUNE, prune_rules(rules(granted)) if prunes else [])]
+    parts += [(namespace, PRUNE, rules(granted)) for namespace, granted in by_namespace(releasing).items()]
+
+    objects = []
+    for namespace, prefix, part in parts:
+        if part:
+            role = _with_digest(name, prefix, [account.user, part, bool(namespace)])
+            objects += [rbac_object("ClusterRole", role) | {"rules": part}, binding(role, "ClusterRole", account, namespace)]
     if watch is not None:
         objects.append(watch | {"metadata": watch["metadata"] | {"name": _with_digest(name, WATCH, watch["rules"])}})
     found = {Ref.of(each).key: each for each in objects}  # namespaces with the same rules share a role

@@ -85,6 +85,7 @@ SCOPE = {
     "manager.reconcile.planning.succession": "*",
     "manager.permits.controller.reconciler": "_Reconcile._expire _Reconcile._revoke*",
     "manager.permits.controller.revoke": "*",
+    "policy.permits.substitutes": "*",
     "manager.permits.controller.leftovers": "*",
     "policy.removal.expiry": "*",
     "manager.library.expiry": "*",

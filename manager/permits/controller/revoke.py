@@ -1,30 +1,35 @@
-"""Revokes the targets of a permit, using only its inventory.
+"""Revokes the targets of a permit, without its template.
 
 | Obstacle | Response |
 | --- | --- |
-| the ServiceAccount is deleted or lacks permissions | the controller removes what the permit provably owns (RemovedByManager) |
+| the ServiceAccount lacks permissions | a parent's ServiceAccount releases the target, or the controller removes it |
 | another permit of the same template continues a target | the permit releases its fields, and the last permit deletes it |
 | a finalizer blocks the deletion of a role or binding | the role or binding is emptied, so that it grants nothing |
 | the API server does not respond | the removal is retried, and the permit is overdue until then |
 """
 
 from dataclasses import replace
+from typing import NamedTuple
 
+from apis.kind import Parent
 from apis.meta import RBAC, Key, Manifest
 from apis.problems import Forbidden, Gone, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
-from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.actions.outcome import ExecuteOptions
+from manager.kube.interfaces import Cluster
+from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.applying.apply import Save, settle_outcome
 from manager.reconcile.applying.executor import execute_one
 from manager.reconcile.applying.ssa import actor_for, proof_for
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.planning.live import read_metadata, resource_of
-from manager.reconcile.planning.succession import with_successor
+from manager.reconcile.planning.observe import observe_records
+from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
+from manager.reconcile.planning.planner import owner_of
 from manager.reconcile.pruning.prune import prune_all
 from manager.reconcile.state import WHOLE, ParentState
-from policy.plan.decide import Item, Owner, decide
+from policy.permits.substitutes import can_substitute, may_have_substitute, may_release_as_parent
+from policy.plan.decide import Owner, decide
 from policy.ssa.ownership import observe
 
 RECHECK_DELAY = 2.0
@@ -36,6 +41,14 @@ _BLOCKED_REASONS = frozenset(
 )
 
 
+class _Substitute(NamedTuple):
+    """An identity that revokes a target in place of the runner."""
+
+    owner: Owner
+    report: str
+    proof: Record | None = None  # the record of the parent whose ServiceAccount it is
+
+
 async def revoke(ctx: ReconcileContext, state: ParentState, write: Save) -> Result:
     """Remove every target that can be removed now. The others stay recorded, and are retried."""
     if not state.records:
@@ -43,7 +56,7 @@ async def revoke(ctx: ReconcileContext, state: ParentState, write: Save) -> Resu
     result = await prune_all(ctx, state, write)
     for record in list(state.records.values()):
         if record.reason in _BLOCKED_REASONS:
-            result.merge(await _remove_as_controller(ctx, state, record))
+            result.merge(await _revoke_without_runner(ctx, state, record))
     for record in list(state.records.values()):
         if record.reason == Reason.TERMINATING:
             await _empty_terminating(ctx, state, record)
@@ -52,28 +65,69 @@ async def revoke(ctx: ReconcileContext, state: ParentState, write: Save) -> Resu
     return result
 
 
-async def _remove_as_controller(ctx: ReconcileContext, state: ParentState, record: Record) -> Result:
-    """Remove a target with the controller's own permissions, if the permit's field manager provably owns it."""
-    parent, key, plan_ctx = state.parent, record.key, ctx.scheduler.plan_context(state.parent)
-    owner = Owner(parent.manager, parent.uid, record.account, temporary=True, itself=True)
+async def _revoke_without_runner(ctx: ReconcileContext, state: ParentState, record: Record) -> Result:
+    """Revoke a target with other permissions. If that fails too, the record still reports why the runner has failed."""
+    permit, plan_ctx = state.parent, ctx.scheduler.plan_context(state.parent)
+    runner = replace(owner_of(permit, None, plan_ctx.accounts), account=record.account)
+    substitutes = [
+        _Substitute(replace(runner, account=theirs.account), f"ServiceAccount {theirs.account} of {parent} released it", theirs)
+        for parent, theirs in await _managing_parents(plan_ctx, permit, record)
+    ]
+    substitutes.append(_Substitute(replace(runner, itself=True), "the controller revoked it itself"))
+
+    for substitute in substitutes:
+        outcome = await _attempt(ctx, plan_ctx, permit, record, substitute)
+        if outcome is None or outcome.problem is not None:
+            continue
+        result = settle_outcome(ctx, state, outcome)
+        if outcome.wrote:
+            note = f"{record.key}: {record.message or 'the ServiceAccount may not revoke it'}: {substitute.report}"
+            ctx.observer.event(permit, "Warning", Reason.REMOVED_BY_MANAGER, note)
+        return result
+    return Result()
+
+
+async def _managing_parents(plan_ctx: PlanContext, permit: Parent, record: Record) -> list[tuple[Parent, Record]]:
+    """The parents whose ServiceAccounts may release a target, with their records of it."""
+    if plan_ctx.records_of is None or not may_have_substitute(permit, record):
+        return []
+    found = []
+    for parent in await _possible_parents(plan_ctx, record):
+        try:
+            theirs = (await plan_ctx.records_of(parent)).get(record.key) if can_substitute(parent) else None
+        except Problem:
+            continue  # that parent reports its unreadable inventory
+        if theirs is not None and theirs.account:
+            found.append((parent, theirs))
+    return found
+
+
+async def _possible_parents(plan_ctx: PlanContext, record: Record) -> list[Parent]:
+    """The parents whose inventories are worth reading. A user can forge the metadata, so it proves nothing."""
     try:
-        found = await _metadata(ctx, record)
-        live = None if found is None else observe(found)
-        held = () if live is None else live.others(parent.manager)
-        decision = decide(
-            await with_successor(plan_ctx, parent, Item(key, None, live, record, held=held), ctx.clock.now()), owner
-        )
-        options = ExecuteOptions(ctx.cluster, ctx.clock.now, exists=plan_ctx.exists)
-        outcome = await execute_one(options, owner, decision)
+        found = await read_metadata(plan_ctx.reader, resource_of(record), record.key, None)
+    except Problem:  # the controller may not read every kind
+        return list(plan_ctx.reaching({record.key.namespace}))
+    holdings = () if found is None else observe(found).holdings
+    return [parent for hold in holdings if (parent := plan_ctx.parent_of(hold.parent))]
+
+
+async def _attempt(
+    ctx: ReconcileContext, plan_ctx: PlanContext, permit: Parent, record: Record, substitute: _Substitute
+) -> Outcome | None:
+    """Plan and execute the removal as the runner would. Returns None if the substitute cannot or must not do that."""
+    owner = substitute.owner
+    reader = actor_for(replace(owner, itself=False))  # it reads only what the controller may not
+    assert reader is not None  # noqa: S101 - only the controller has no actor
+    request = PlanRequest(ctx.clock.now(), fresh=frozenset({record.key}))
+    try:
+        [item] = await observe_records(plan_ctx, permit, reader, {record.key: record}, request)
     except Problem:
-        return Result()  # the record already reports why the ServiceAccount failed
-    if outcome.problem is not None:
-        return Result()
-    result = settle_outcome(ctx, state, outcome)
-    if outcome.wrote:
-        note = f"{key}: {record.message or 'the ServiceAccount may not revoke it'}: the controller revoked it itself"
-        ctx.observer.event(parent, "Warning", Reason.REMOVED_BY_MANAGER, note)
-    return result
+        return None  # the inventory of another parent is unreadable, and that parent reports it
+    decision = decide(item, owner)
+    if not item.known or (substitute.proof is not None and not may_release_as_parent(decision, substitute.proof)):
+        return None
+    return await execute_one(ExecuteOptions(ctx.cluster, ctx.clock.now, exists=plan_ctx.exists), owner, decision)
 
 
 async def _empty_terminating(ctx: ReconcileContext, state: ParentState, record: Record) -> None:
@@ -117,17 +171,6 @@ def _emptying_patch(found: Manifest, field: str) -> list[Manifest]:
 
 def _is_empty(found: Manifest, field: str) -> bool:
     return not found.get(field) and "aggregationRule" not in found
-
-
-async def _metadata(ctx: ReconcileContext, record: Record) -> Manifest | None:
-    resource: Resource = resource_of(record)
-    try:
-        return await read_metadata(ctx.cluster, resource, record.key, None)
-    except Gone as problem:
-        if problem.what == "kind":
-            served = await ctx.cluster.any_version(record.key.group, record.key.kind)
-            return await read_metadata(ctx.cluster, served, record.key, None)
-        return None
 
 
 def describe_remaining(records: dict[Key, Record]) -> str:

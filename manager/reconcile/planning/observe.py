@@ -62,6 +62,8 @@ async def observe_records(
 ) -> list[Item]:
     """One item for each requested record, as if nothing were rendered."""
     live_reader = _live_reader(plan_ctx, parent, actor)
+    if parent.traits.temporary:  # `copyhold rbac` needs the template, which may be deleted
+        live_reader = replace(live_reader, argument="")
     wanted = [record for key, record in records.items() if request.only is None or key in request.only]
     items = await gathered(
         _unrendered_item(plan_ctx, live_reader, parent, record, known=True, request=request) for record in wanted

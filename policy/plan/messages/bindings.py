@@ -29,6 +29,8 @@ def _entries(value: object, *path: str) -> list[object]:
 def for_target(denial: Denial, decision: Decision, owner: Owner) -> Denial:
     """The denial of a write. `copyhold rbac` prints no `bind` for an unlisted role, and no `bind` or `escalate` for a tenant."""
     desired = decision.item.desired
+    if not denial.escalates and owner.temporary and desired is None:
+        return replace(denial, grant=_revoking_grant(decision))  # `copyhold rbac` needs the template, which may be deleted
     if not denial.escalates:
         return replace(denial, argument=owner.argument)
     if desired is None:
@@ -46,6 +48,14 @@ def for_target(denial: Denial, decision: Decision, owner: Owner) -> Denial:
         grant=grant,
         argument=argument if _role_name(desired) in owner.literal_roles else "",
     )
+
+
+def _revoking_grant(decision: Decision) -> str:
+    key = decision.key
+    verbs = "get, patch and delete" if decision.created else "get and patch"
+    resource = f"{decision.source.resource}.{key.group}".rstrip(".")
+    binding = f"a RoleBinding in namespace {key.namespace}" if key.namespace else "a ClusterRoleBinding"
+    return f"grant it {verbs} on {resource} with {binding}"
 
 
 def missing_role(problem: Problem, decision: Decision, owner: Owner) -> Blocked | None:

@@ -58,7 +58,7 @@ class Denial:
 
     def without_account(self, others: Sequence[str]) -> Forbidden:
         """The problem if the ServiceAccount does not exist. `others` are the ServiceAccounts in its namespace."""
-        remedy = rbac_remedy(self.argument, "create it and grant it permissions")
+        remedy = rbac_remedy(self.argument, f"create it, and {self.grant}")
         if similar := did_you_mean(self.account.name, others):
             remedy = f"{similar} If not, {remedy}"
         return Forbidden(f"{self._head} does not exist: {remedy}")

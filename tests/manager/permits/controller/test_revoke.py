@@ -12,8 +12,8 @@ from manager.permits.controller import reconciler
 from manager.permits.controller.revoke import RECHECK_DELAY, describe_remaining, empty, revoke
 from manager.reconcile.state import WHOLE
 from policy.kube.conditions import ready_of
-from tests.support.build import ME, OTHER, OWNER, record, want
-from tests.support.pruning import ACCOUNT, BINDING, CONTROLLER, ENDED, LATER, TERMINATING, Scene, permit, save_nothing
+from tests.support.build import ME, OTHER, OWNER, parent, record, want
+from tests.support.pruning import ACCOUNT, BINDING, CONTROLLER, ENDED, LATER, MAP, TERMINATING, Scene, permit, save_nothing
 
 RECORD = record(BINDING)
 
@@ -50,6 +50,27 @@ async def test_a_shared_binding_stays_only_for_a_successor(scene, user, until, r
     assert all(manager == permit(ME).manager for manager, _ in scene.cluster.applied)
     warning = (ME, "Warning", Reason.REMOVED_BY_MANAGER)
     assert [(about.uid, type_, reason) for about, type_, reason, _ in scene.events] == ([warning] if user == CONTROLLER else [])
+
+
+@pytest.mark.parametrize(
+    ("template", "kind", "uid", "created", "releases"),
+    [
+        pytest.param("GlobalResourcePermitTemplate", "GlobalTenantResource", "u1", False, True, id="recorded by the platform"),
+        pytest.param("ResourcePermitTemplate", "GlobalTenantResource", "u1", False, False, id="a local permit"),
+        pytest.param("GlobalResourcePermitTemplate", "TenantResource", "u1", False, False, id="a tenant's parent"),
+        pytest.param("GlobalResourcePermitTemplate", "GlobalTenantResource", "u2", False, False, id="another object"),
+        pytest.param("GlobalResourcePermitTemplate", "GlobalTenantResource", "u1", True, False, id="a deletion"),
+    ],
+)
+async def test_a_parents_service_account_only_releases_its_own_target(scene, template, kind, uid, created, releases):
+    ended = permit(ME)
+    ended = replace(ended, object=ended.object | {"spec": {"template": {"kind": template, "name": "more"}}})
+    other = parent("baseline", kind=kind, namespace="" if kind.startswith("Global") else "solar-dev", uid=OTHER)
+    scene.add_target(MAP, ended, scene.add_parent(other), created=created)
+    scene.configure(records_of=AsyncMock(return_value={MAP.key: record(MAP, uid=uid, account="platform/baseline")}))
+    scene.cluster.forbid(ACCOUNT, f"apply {CONTROLLER}", f"patch {CONTROLLER}", f"delete {CONTROLLER}")
+    await revoke(scene.ctx, await scene.state(ended, record(MAP, created=created)), save_nothing)
+    assert scene.cluster.sent == ([("apply", "platform/baseline", ME)] if releases else [])
 
 
 async def test_a_permit_that_fails_verification_is_revoked_before_its_end(scene, monkeypatch):
