@@ -12,12 +12,13 @@ from apis.problems import Blocked, Forbidden, Gone, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
 from manager.apply.accounts import check_new_accounts, check_runners, check_users, namespace_writes
-from manager.apply.checks import check_grants, check_role_tools, check_tools, check_writes, definition_of
+from manager.apply.checks import check_grants, check_role_tools, check_tools, check_writes, definition_of, may_write
 from manager.apply.ordering import await_controller, check_order
+from manager.apply.outdated import before_writing, check_forecast
 from manager.apply.readers import PendingDryRun, UserView
 from manager.apply.roles import generated_roles, role_writes, wanted_roles, write_role
 from manager.apply.session import Forecast, Session, forecast
-from manager.apply.writes import Write, apply
+from manager.apply.writes import Write, apply, read_as_planned
 from manager.dryrun.folder import Folder
 from manager.dryrun.manifests import Found
 from manager.dryrun.overlay import is_encrypted
@@ -26,8 +27,10 @@ from manager.inspect.inputs import copyhold_objects
 from manager.inspect.planner import Planner
 from manager.inspect.rbac import rbac, takes
 from manager.kube.resources import SERVICE_ACCOUNTS
+from policy.apply.field_managers import kept_keys
 from policy.apply.grants import Objects, belongs_to, gained, interim_roles, is_elsewhere, is_generated
 from policy.apply.ordering import Order, in_order, predecessors
+from policy.plan.messages.failures import some
 from policy.rbac.needs import RoleScope
 from policy.tenancy import terminating
 
@@ -52,12 +55,14 @@ class RoleChange:
 
 @value_class
 class Change:
-    """Everything that one run writes. `parents` includes permit templates, and `objects` has the changed ones of the files."""
+    """Everything that one run writes. `parents` includes permit templates, and `objects` has those of the files."""
 
     parents: Sequence[Parent]
     objects: Sequence[Write]
     roles: RoleChange
     forecast: Forecast
+    planner: Planner  # it has made the forecast
+    warnings: Sequence[str] = ()
 
     @property
     def writes(self) -> list[Write]:
@@ -117,7 +122,9 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
         found = [item for item in found if not _is_earlier_output(item.manifest, parents)]
     files = Folder(found)
     planner = session.planner_for(parents, files)
-    objects = [write for item in found if (write := await _file_write(session, planner, files, item))]
+    planned = [await _file_write(session, planner, files, item) for item in found]
+    objects = [write for write, _ in planned if write.changes or await may_write(session.cluster, write)]
+    changed = [write for write in objects if write.changes]
     if not force:
         await check_new_accounts(session, planner, parents)
     with offering_skip():
@@ -125,7 +132,7 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
         await check_grants(session.cluster, roles.writes, roles.interim)
     holders = gained(roles.live, roles.interim)
     if not force:
-        check_tools({write.key: write.live for write in objects if write.live})
+        check_tools({write.key: write.live for write in changed if write.live})
         check_role_tools({write.key: write.live for write in roles.writes if write.live})
         unchecked = await check_users(session, sorted(each.name for each in holders if each.namespace == ACCOUNTS_NAMESPACE))
         roles = replace(roles, warnings=[*roles.warnings, *unchecked])
@@ -134,10 +141,10 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     planner = replace(planner, reader=UserView(planner.reader, pending=pending))
     planner = replace(planner, preview=PendingDryRun(session.cluster, planner, files, pending))
     before = UserView(session.planner_for(parents).reader, pending=pending)
-    planner = replace(planner, given=GivenObjects([write.key for write in objects], before))
-    change = Change(parents, objects, roles, await forecast(planner, parents))
+    planner = replace(planner, given=GivenObjects([write.key for write in changed], before))
+    change = Change(parents, objects, roles, await forecast(planner, parents), planner, list(_kept_key_warnings(planned)))
     _check_specs(change)
-    check_order(change.forecast, objects)
+    check_order(change.forecast, changed)
     in_teams = {write.key for write in roles.writes if is_elsewhere(write.key)}  # their failure stops nothing
     await check_writes(session.cluster, [write for write in change.writes if write.key not in in_teams])
     return change
@@ -157,8 +164,8 @@ def _check_specs(change: Change) -> None:
             raise problem.reworded(f"{report.parent}: {str(problem).removeprefix(f'{report.parent}: ')}")
 
 
-async def _file_write(session: Session, planner: Planner, files: Folder, item: Found) -> Write | None:
-    """The apply of one object, or None if it would change nothing."""
+async def _file_write(session: Session, planner: Planner, files: Folder, item: Found) -> tuple[Write, Manifest]:
+    """The apply of one object, and its predicted result."""
     ref = Ref.of(item.manifest)
     if is_encrypted(item.manifest):
         raise Invalid(Reason.INVALID, f"{item.where}: SOPS has encrypted {ref}: pipe the output of `sops decrypt` to -f -")
@@ -174,7 +181,14 @@ async def _file_write(session: Session, planner: Planner, files: Folder, item: F
         live = None
     if terminating(live):
         raise Blocked(Reason.TERMINATING, f"{ref} is being deleted: run the command again when the deletion is complete")
-    return None if live is not None and after == live else Write(resource, item.manifest, live)
+    return Write(resource, item.manifest, live, changes=live is None or after != live), after or {}
+
+
+def _kept_key_warnings(planned: Sequence[tuple[Write, Manifest]]) -> Iterator[str]:
+    for write, after in planned:
+        if keys := kept_keys(after, write.manifest):
+            command = f"kubectl edit secret {write.key.name} -n {write.key.namespace}"
+            yield f"{write.key} keeps {some(keys)}, which another client has written: to remove a key, run `{command}`"
 
 
 async def _role_change(session: Session, planner: Planner, parents: Sequence[Parent], scope: RoleScope) -> RoleChange:
@@ -198,20 +212,32 @@ async def _role_change(session: Session, planner: Planner, parents: Sequence[Par
     return RoleChange(live, {**live, **interim}, wanted.objects, role_writes(live, interim), accounts, warnings)
 
 
+async def check_change(session: Session, change: Change, *, replans: bool) -> None:
+    """Raise Blocked if the plan is outdated. A team's edit of a generated object stops only that write."""
+    with before_writing():
+        for write in change.writes:
+            if not (write.key in change.roles.wanted and is_elsewhere(write.key)):
+                await read_as_planned(session.cluster, write.resource, write.key, write.live)
+        if replans:
+            await check_forecast(change.planner, change.parents, change.forecast)
+
+
 async def write_change(session: Session, change: Change, warnings: list[str]) -> list[Parent]:
     """Apply all objects, and return the stored parents. Adds to the `warnings`. Raises API errors."""
     stored: dict[Key, Manifest] = {}
     orders, seen = change.orders, set[Key]()
+    changed = {write.key for write in change.writes if write.changes}
+    new = {write.key.name for write in change.writes if write.key.kind == "Namespace" and write.live is None}
     for write in change.writes:
         # A parent that the controller sees before its Tenant is Ready without any target.
-        tenants = {key for key in stored if key.kind == "Tenant"} if takes(write.manifest) else set()
+        tenants = {key for key in changed & stored.keys() if key.kind == "Tenant"} if takes(write.manifest) else set()
         if earlier := (predecessors(write.key, orders) | tenants) - seen:
             await await_controller(session, [parent for parent in change.parents if parent.ref.key in earlier], write.key)
             seen |= earlier
         if write.key in change.roles.wanted:
             await write_role(session, write, warnings)
         else:
-            stored[write.key] = await _apply_when_served(session, write)
+            stored[write.key] = await _apply_when_served(session, write, is_in_new_namespace=write.key.namespace in new)
     parents = []
     for parent in change.parents:
         current = Parent(parent.kind, stored[parent.ref.key]) if parent.ref.key in stored else await session.read(parent)
@@ -221,12 +247,13 @@ async def write_change(session: Session, change: Change, warnings: list[str]) ->
     return parents
 
 
-async def _apply_when_served(session: Session, write: Write) -> Manifest:
+async def _apply_when_served(session: Session, write: Write, *, is_in_new_namespace: bool) -> Manifest:
+    """Controllers fill a new namespace, for example with the ServiceAccount `default`. No plan can show that."""
     for delay in _KIND_DELAYS:
         try:
-            return await apply(session.cluster, write)
+            return await apply(session.cluster, write, is_bound=not is_in_new_namespace)
         except Gone as problem:
             if problem.what != "kind":
                 raise
         await asyncio.sleep(delay)
-    return await apply(session.cluster, write)
+    return await apply(session.cluster, write, is_bound=not is_in_new_namespace)

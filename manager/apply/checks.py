@@ -27,6 +27,13 @@ def check_role_tools(roles: Objects) -> None:
     check_tools({key: live for key, live in roles.items() if not is_elsewhere(key)})
 
 
+async def may_write(cluster: Cluster, write: Write) -> bool:
+    """Whether the user may patch an existing object, and no other tool deploys it."""
+    key = write.key
+    permission = Permission(key.namespace, key.group, write.resource.plural, key.name, "patch")
+    return not deploying_tool(write.live or {"metadata": {}}) and await _has(cluster, permission)
+
+
 async def check_verb(cluster: Cluster, verb: str, resource: Resource, key: Key) -> None:
     """Raise Forbidden unless the user may do this."""
     if not await _has(cluster, Permission(key.namespace, key.group, resource.plural, key.name, verb)):

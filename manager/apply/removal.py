@@ -5,20 +5,26 @@ from contextlib import suppress
 from dataclasses import replace
 
 from apis.kind import Parent
-from apis.meta import RBAC, Key, text_at
+from apis.meta import RBAC, Key, Manifest, text_at
 from apis.problems import Blocked, Gone, Invalid, Stale
 from apis.values import value_class
 from manager.apply.accounts import check_unused
 from manager.apply.change import offering_skip
 from manager.apply.checks import check_role_tools, check_tools, check_verb
 from manager.apply.ordering import refuse_risks
+from manager.apply.outdated import before_writing, check_forecast
 from manager.apply.roles import FoundRoles, generated_roles
 from manager.apply.session import Forecast, Session, forecast
+from manager.apply.writes import retried
 from manager.dryrun.deletions import Deletions
 from manager.dryrun.partial_change import GivenObjects
+from manager.inspect.planner import Planner
+from manager.kube.interfaces import Resource
 from manager.kube.resources import RBAC_RESOURCES
 from policy.apply.grants import Objects, is_elsewhere
+from policy.apply.planned_state import check_as_planned
 from policy.rbac.generated import ENDS_WITH_PARENT, role_name
+from policy.tenancy import terminating
 
 
 @value_class
@@ -28,6 +34,7 @@ class Removal:
     parents: Sequence[Parent]
     roles: FoundRoles
     forecast: Forecast
+    planner: Planner  # it has made the forecast
 
 
 async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: bool, force: bool) -> Removal:
@@ -35,7 +42,7 @@ async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: 
     cluster = session.cluster
     parents = [live for parent in named if (live := await session.read(parent))]
     for parent in parents:
-        await check_verb(cluster, "delete", await cluster.resource(parent.kind.api_version, parent.kind.kind), parent.ref.key)
+        await check_verb(cluster, "delete", await _resource(session, parent), parent.ref.key)
     roles = FoundRoles()
     if not skip_rbac:
         with offering_skip():
@@ -50,7 +57,7 @@ async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: 
     )
     planned = await forecast(planner, named)
     refuse_risks(planned.risks)
-    return Removal(parents, roles, planned)
+    return Removal(parents, roles, planned, planner)
 
 
 async def _deletable_roles(session: Session, named: Sequence[Parent], existing: Sequence[Parent]) -> FoundRoles:
@@ -69,11 +76,44 @@ async def _deletable_roles(session: Session, named: Sequence[Parent], existing: 
     return roles
 
 
+async def check_removal(session: Session, named: Sequence[Parent], removal: Removal, *, replans: bool) -> None:
+    """Raise Blocked if the plan is outdated. A team's edit of a generated object stops nothing."""
+    planned = {parent.ref.key: parent.object for parent in removal.parents}
+    with before_writing():
+        for parent in named:
+            await _read_if_present(session, await _resource(session, parent), parent.ref.key, planned.get(parent.ref.key))
+        for key in (key for key in removal.roles.own if not is_elsewhere(key)):
+            await _read_if_present(session, RBAC_RESOURCES[key.kind], key, removal.roles.own[key])
+        for template in (each for each in named if each.kind.lower is None and removal.roles.own):
+            await check_unused(session, template, "its roles")
+        if replans:
+            await check_forecast(removal.planner, named, removal.forecast)
+
+
 async def delete_parent(session: Session, parent: Parent) -> None:
-    """Request the deletion. The controller then prunes the targets."""
-    resource = await session.cluster.resource(parent.kind.api_version, parent.kind.kind)
+    """Request the deletion. The controller then prunes the targets. Raises Blocked if the plan is outdated."""
+    resource = await _resource(session, parent)
+
+    async def attempt() -> None:
+        if live := await _read_if_present(session, resource, parent.ref.key, parent.object):
+            version = live["metadata"]["resourceVersion"]
+            await session.cluster.delete(resource, parent.namespace, parent.name, uid=parent.uid, resource_version=version)
+
     with suppress(Gone):  # an earlier deletion has just ended
-        await session.cluster.delete(resource, parent.namespace, parent.name, uid=parent.uid, resource_version="")
+        await retried(attempt)
+
+
+async def _read_if_present(session: Session, resource: Resource, key: Key, planned: Manifest | None) -> Manifest | None:
+    """The object, unless it is deleted already. Raises Blocked if a user has created or changed it since the plan."""
+    live = await session.cluster.get(resource, key.namespace, key.name)
+    if live is None or terminating(live):
+        return None
+    check_as_planned(key, planned, live)
+    return live
+
+
+async def _resource(session: Session, parent: Parent) -> Resource:
+    return await session.cluster.resource(parent.kind.api_version, parent.kind.kind)
 
 
 async def end_with_parent(session: Session, roles: Objects) -> bool:

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import field
+from dataclasses import field, replace
 
 from apis.kind import Parent
 from apis.meta import RBAC, Key, Manifest
@@ -11,7 +11,7 @@ from apis.reasons import Reason
 from apis.values import value_class
 from manager.apply.checks import check_role_tools
 from manager.apply.session import Forecast, Session
-from manager.apply.writes import Write, apply, delete_generated, revision
+from manager.apply.writes import Write, apply, delete_generated
 from manager.dryrun.object_names import key_of
 from manager.dryrun.user_reads import Unreadable
 from manager.inspect.planner import Planner
@@ -173,6 +173,7 @@ async def write_role(session: Session, write: Write, warnings: list[str]) -> Non
     with noting_failure(write.key, warnings):
         if live is not None and (terminating(live) or live.get("roleRef") != write.manifest.get("roleRef")):
             await delete_generated(session.cluster, write.key, live)
+            write = replace(write, live=None)
         await apply(session.cluster, write)
 
 
@@ -204,7 +205,8 @@ async def narrow(
     found = await wanted_roles(session.planner.reader, output, live)
     wanted = found.writable(found.objects)
     current = await session.read(parent)
-    if current is None or revision(current.object) != revision(parent.object) or gained({**live, **granted}, wanted):
+    is_edited = current is not None and (current.uid, current.generation) != (parent.uid, parent.generation)
+    if current is None or is_edited or gained({**live, **granted}, wanted):
         raise Blocked(Reason.STALE, "the parent or its namespaces have changed since the plan: run the command again")
 
     writes = role_writes(live, wanted)

@@ -19,6 +19,7 @@ from manager.inspect.plan_report import Omission, OrderRisk, PlanReport
 from manager.inspect.planner import Planner
 from manager.kube.client import ApiCluster
 from manager.render.coercion import Schemas
+from policy.apply.field_managers import after_apply
 from policy.apply.progress import State, outcome_of
 
 
@@ -38,7 +39,7 @@ class Session:
         """The planner for the cluster with these files. Namespaced parents need no cluster-wide permission."""
         files = files or Folder()
         homes = {parent.namespace for parent in parents}
-        reader = UserView(Overlay(self.cluster, files, self.planner.listed), () if "" in homes else homes)
+        reader = UserView(Overlay(self.cluster, files, self.planner.listed, after_apply), () if "" in homes else homes)
         return replace(self.planner, reader=reader, schemas=Schemas(self.cluster.get_raw, fallback=Schemas(openapi(files))))
 
     async def read(self, parent: Parent) -> Parent | None:

@@ -3,19 +3,25 @@
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import field
+from typing import TypeVar
 
 import orjson
 
 from apis.meta import Key, Manifest, Ref, text_at
-from apis.problems import Blocked, Gone, Stale
-from apis.reasons import Reason
+from apis.problems import Gone, Stale
 from apis.values import value_class
 from manager.kube.finalizers import set_finalizers
 from manager.kube.interfaces import Cluster, Resource
 from manager.kube.resources import RBAC_RESOURCES
 from policy.apply.field_managers import FIELD_MANAGER, as_applied, entries_before_apply
+from policy.apply.planned_state import check_as_planned
 from policy.rbac.generated import FINALIZER
 from policy.rbac.permissions import BINDINGS
+
+T = TypeVar("T")
+
+CREATE_ONLY = "1"
+"""An apply with this resourceVersion fails if the object exists."""
 
 ATTEMPTS = 5
 """How often a patch is tried while the controller writes the same object."""
@@ -28,6 +34,7 @@ class Write:
     resource: Resource
     manifest: Manifest = field(repr=False)
     live: Manifest | None = field(repr=False)
+    changes: bool = True  # a prediction, for the plan
 
     @property
     def key(self) -> Key:
@@ -36,37 +43,47 @@ class Write:
         return key if self.resource.namespaced else key._replace(namespace="")
 
 
-async def send(cluster: Cluster, write: Write, *, dry_run: bool = False) -> Manifest:
-    """Send the server-side apply, and return the object. Raises API errors."""
-    key, body = write.key, orjson.dumps(as_applied(write.manifest))
+async def send(cluster: Cluster, write: Write, *, version: str = "", uid: str = "", dry_run: bool = False) -> Manifest:
+    """Send the server-side apply with these preconditions, and return the object. Raises API errors."""
+    key, manifest = write.key, as_applied(write.manifest)
+    manifest["metadata"] |= {name: value for name, value in (("resourceVersion", version), ("uid", uid)) if value}
+    body = orjson.dumps(manifest)
     applied = await cluster.apply(
         write.resource, key.namespace, key.name, body, manager=FIELD_MANAGER, force=True, dry_run=dry_run, metadata=False
     )
     return applied.object
 
 
-async def apply(cluster: Cluster, write: Write) -> Manifest:
+async def apply(cluster: Cluster, write: Write, *, is_bound: bool = True) -> Manifest:
     """Apply the manifest, and remove the fields that have left it. Raises Blocked if the plan is outdated."""
     key = write.key
 
-    async def take_fields() -> None:
-        live = await cluster.get(write.resource, key.namespace, key.name)
+    async def attempt() -> Manifest:
+        if is_bound:
+            live = await read_as_planned(cluster, write.resource, key, write.live)
+        else:
+            live = await cluster.get(write.resource, key.namespace, key.name)
         if live is None:
-            return
-        if revision(live) != revision(write.live):
-            raise Blocked(Reason.STALE, f"{key} has changed since the plan was made")
+            return await send(cluster, write, version=CREATE_ONLY)
         if entries := entries_before_apply(live, write.manifest):
             patch = {"metadata": {"resourceVersion": live["metadata"]["resourceVersion"], "managedFields": entries}}
-            await cluster.merge_patch(write.resource, key.namespace, key.name, patch, manager=FIELD_MANAGER)
+            live = await cluster.merge_patch(write.resource, key.namespace, key.name, patch, manager=FIELD_MANAGER)
+        # The resourceVersion alone would let the apply create an object that was deleted meanwhile.
+        return await send(cluster, write, version=live["metadata"]["resourceVersion"], uid=live["metadata"]["uid"])
 
-    await _retried(take_fields)
-    return await send(cluster, write)
+    return await retried(attempt)
 
 
-def revision(manifest: Manifest | None) -> tuple[str, int] | None:
-    """What identifies the spec of an object. None if it is absent, or if its kind has no generation."""
-    metadata = (manifest or {}).get("metadata", {})
-    return (metadata["uid"], metadata["generation"]) if "generation" in metadata else None
+async def read_as_planned(cluster: Cluster, resource: Resource, key: Key, planned: Manifest | None) -> Manifest | None:
+    """The live object. Raises Blocked if a user has created, changed or deleted it since the plan."""
+    try:
+        live = await cluster.get(resource, key.namespace, key.name)
+    except Gone:
+        if planned is not None:
+            raise
+        live = None  # the files have its CRD
+    check_as_planned(key, planned, live)
+    return live
 
 
 async def delete_generated(cluster: Cluster, key: Key, live: Manifest) -> list[str]:
@@ -88,11 +105,12 @@ async def delete_generated(cluster: Cluster, key: Key, live: Manifest) -> list[s
 
     with suppress(Gone):  # the controller was faster
         await cluster.delete(resource, key.namespace, key.name, uid=uid, resource_version="")
-        await _retried(release)
+        await retried(release)
     return others
 
 
-async def _retried(attempt: Callable[[], Awaitable[None]]) -> None:
+async def retried(attempt: Callable[[], Awaitable[T]]) -> T:
+    """Repeat a read and a write that is bound to its version, while other clients write in between."""
     for _ in range(ATTEMPTS - 1):
         with suppress(Stale):  # the next attempt reads the object again
             return await attempt()

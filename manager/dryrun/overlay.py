@@ -3,6 +3,8 @@
 Each read still goes to the server, so a file cannot replace a missing permission.
 """
 
+from collections.abc import Callable
+
 from apis.kind import find
 from apis.meta import Key, Manifest, Ref, split_api_version
 from apis.problems import Blocked, Gone, Invalid
@@ -20,14 +22,20 @@ from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
 from policy.ssa.reapply import entries_after, reapplied
 from policy.tenancy import labels_of
 
+Reapply = Callable[[Manifest, Manifest], Manifest]
+"""Predicts a live object after a manifest is applied."""
+
 
 class Overlay(Layer):
     """Reads from `below` with the user's permissions, and applies the objects of `above` to the results."""
 
-    def __init__(self, below: ClusterReader, above: Folder, listed: ListedTargets | None = None) -> None:
+    def __init__(
+        self, below: ClusterReader, above: Folder, listed: ListedTargets | None = None, reapply: Reapply = reapplied
+    ) -> None:
         super().__init__(UserReads(listed or below))
         self._server = below
         self._above = above
+        self._reapply = reapply
         self._defaulters: dict[tuple[str, str], Defaulter] = {}
         self._by_kind: dict[tuple[str, str], dict[Key, Manifest]] = {}
 
@@ -122,7 +130,7 @@ class Overlay(Layer):
             self._defaulters[kind] = await defaulter(self._server, self._above, resource)
         try:
             if live is not None:
-                return apply_file(live, written.manifest, self._defaulters[kind])
+                return apply_file(live, written.manifest, self._defaulters[kind], self._reapply)
             metadata = {name: value for name, value in wanted["metadata"].items() if resource.namespaced or name != "namespace"}
             return self._defaulters[kind](wanted | {"metadata": metadata})
         except Undecodable:  # its text may quote a Secret
@@ -135,12 +143,12 @@ def is_encrypted(manifest: Manifest) -> bool:
     return isinstance(manifest.get("sops"), dict)
 
 
-def apply_file(live: Manifest | None, wanted: Manifest, default: Defaulter = dict) -> Manifest:
+def apply_file(live: Manifest | None, wanted: Manifest, default: Defaulter = dict, reapply: Reapply = reapplied) -> Manifest:
     """The live object after the file is applied. `default` adds the defaults of its kind."""
     if live is None:
         return default(wanted)
     before = default(live)
-    after = default(reapplied(live, wanted))
+    after = default(reapply(live, wanted))
     if after == before:
         return live
     metadata = dict(after["metadata"])

@@ -1,14 +1,14 @@
 """How `copyhold apply` shares an object with kubectl and with GitOps tools."""
 
-from functools import reduce
-
 from apis.meta import Manifest
 from policy.kube.argocd import application_of
-from policy.ssa.entries import Entries, entries_of, granted, part_of
-from policy.ssa.field_sets import ANNOTATIONS, Field, as_tree, fields_of
-from policy.ssa.payload import LAST_APPLIED, SERVER_SET
-from policy.ssa.reapply import reapplied
-from policy.ssa.writers import clients
+from policy.ssa.baseline_values import value_at, with_values
+from policy.ssa.entries import Entries, entries_of, granted
+from policy.ssa.field_sets import ANNOTATIONS, Field, Fields, as_tree, fields_of, with_ancestors
+from policy.ssa.payload import LAST_APPLIED, SERVER_SET, normalise
+from policy.ssa.reapply import last_applied, reapplied
+from policy.ssa.transfer import rendered
+from policy.ssa.writers import clients, without_marks
 
 FIELD_MANAGER = "kubectl"
 """Users can then alternate between both commands. Only for this name does the server update kubectl's annotation."""
@@ -37,30 +37,51 @@ def as_applied(manifest: Manifest) -> Manifest:
     return {name: value for name, value in manifest.items() if name != "status"} | {"metadata": metadata}
 
 
+def after_apply(live: Manifest, manifest: Manifest) -> Manifest:
+    """The object after the command has applied a manifest. Unlike kubectl, it also removes the keys that leave `stringData`."""
+    return with_values(reapplied(live, manifest), dict.fromkeys(sorted(_dropped(live, manifest))))
+
+
+def _dropped(live: Manifest, manifest: Manifest) -> Fields:
+    """The values and list entries of the previous file that the manifest lacks, unless another client applies them too.
+
+    The client that has created the object may still own them. That would keep them in a server-side apply.
+    """
+    previous = fields_of(*filter(_is_own, entries_of(live)))
+    previous |= {("f:data", f"f:{key}") for key in last_applied(live).get("stringData") or ()}
+    appliers = (entry for entry in entries_of(live) if entry.get("operation") == "Apply" and not _is_own(entry))
+    left = without_marks(previous) - with_ancestors(fields_of(*appliers)) - _ANNOTATION
+    left -= rendered(left, normalise(manifest))
+    return frozenset(field for field in left if field[-1].startswith("k:") or not isinstance(value_at(live, field), dict))
+
+
 def entries_before_apply(live: Manifest, manifest: Manifest) -> Entries | None:
-    """The managedFields with which a server-side apply removes the fields that `plan` predicts. None if it does so already."""
-    result = reapplied(live, manifest)
+    """The managedFields with which a server-side apply gives the result of `after_apply`. None if it does so already."""
+    result = after_apply(live, manifest)
     own = {"manager": FIELD_MANAGER, "operation": "Apply", "apiVersion": manifest["apiVersion"]}
-    others = [each for each in clients(live) if (each.get("manager"), each.get("operation")) != (FIELD_MANAGER, "Apply")]
     entries = []
     taken = frozenset[Field]()
     for entry in entries_of(live):
-        fields = fields_of(entry) if entry in others else frozenset()
-        if entry.get("manager") == _CLIENT_SIDE:
+        fields = fields_of(entry)
+        if entry not in clients(live):
+            moved = frozenset[Field]()
+        elif entry.get("manager") == _CLIENT_SIDE:
             moved = fields
         else:
-            moved = frozenset(field for field in fields if _has(live, field) and not _has(result, field))
+            moved = rendered(fields, live) - rendered(fields, result)
         taken |= moved
-        if not moved:
-            entries.append(entry)
-        elif moved != fields:
+        if moved != fields:  # this also turns `stringData` into `data`, where the API server looks for owners
             entries.append(entry | {"fieldsV1": as_tree(fields - moved)})
-    if not taken:
-        return None
     # As in kubectl's own migration, another field manager keeps the annotation for a later client-side apply.
     entries = granted(entries, own | {"manager": "kubectl-last-applied"}, as_tree(taken & _ANNOTATION))
-    return granted(entries, own, as_tree(taken - _ANNOTATION))
+    return granted(entries, own, as_tree(taken - _ANNOTATION)) if taken else None
 
 
-def _has(manifest: Manifest, field: Field) -> bool:
-    return reduce(part_of, field, manifest) is not None
+def kept_keys(after: Manifest, manifest: Manifest) -> list[str]:
+    """The keys of a Secret that its file lacks, and that stay. A file without keys leaves all of them to other clients."""
+    stated = normalise(manifest).get("data") if (manifest["apiVersion"], manifest["kind"]) == ("v1", "Secret") else None
+    return sorted((after.get("data") or {}).keys() - stated.keys()) if stated else []
+
+
+def _is_own(entry: Manifest) -> bool:
+    return (entry.get("manager"), entry.get("operation")) == (FIELD_MANAGER, "Apply") and not entry.get("subresource")

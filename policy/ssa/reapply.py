@@ -100,13 +100,16 @@ def _undoes(tool: Manifest, entry: Manifest) -> bool:
 def _last_applied(live: Manifest, entry: Manifest) -> Manifest | None:
     """The previous manifest, if this client applies on the client side."""
     has_annotation = entry.get("manager") == _CLIENT_SIDE or (*ANNOTATIONS, f"f:{LAST_APPLIED}") in fields_of(entry)
-    if entry.get("operation") != "Update" or not has_annotation:
-        return None
+    return last_applied(live) or None if entry.get("operation") == "Update" and has_annotation else None
+
+
+def last_applied(live: Manifest) -> Manifest:
+    """The manifest in kubectl's annotation. It is empty if the annotation is missing or unusable."""
     try:
         last = orjson.loads(text_at(live, "metadata", "annotations", LAST_APPLIED))
-    except orjson.JSONDecodeError:  # without a usable annotation, managedFields decide
-        return None
-    return last if isinstance(last, dict) else None
+    except orjson.JSONDecodeError:  # managedFields then decide
+        return {}
+    return last if isinstance(last, dict) else {}
 
 
 def _as_sent(live: Manifest, manifest: Manifest, tool: Manifest) -> Manifest:

@@ -7,7 +7,7 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import KEPT
-from manager.apply.change import Change, plan_change, write_change
+from manager.apply.change import Change, check_change, plan_change, write_change
 from manager.apply.following import follow
 from manager.apply.roles import final_roles, narrow, needed_roles, wanted_roles
 from manager.apply.session import Session
@@ -48,6 +48,7 @@ async def apply_objects(session: Session, found: Sequence[Found], options: Optio
     if not ask(f"Apply this to {session.server}?", yes=options.yes):
         return 1
 
+    await check_change(session, change, replans=not options.yes)
     with repeatable():
         warnings: list[str] = []
         parents = await write_change(session, change, warnings)
@@ -95,14 +96,15 @@ def _repaired(change: Change) -> set[Key]:
 def _show_change(change: Change, final: Objects) -> None:
     roles = change.roles
     show(forecast_lines(change.forecast))
-    objects = [("apply" if each.live else "create", each.key) for each in change.writes if each.key not in roles.wanted]
+    changed = (each for each in change.writes if each.changes and each.key not in roles.wanted)
+    objects = [("apply" if each.live else "create", each.key) for each in changed]
     show(object_lines(objects, "apply", len(roles.writes)))
     granted = gained(roles.live, roles.interim)
     existing = {holder for holder in granted if holder.namespace and ("create", holder) not in objects}
     own = grants_of(roles.live).keys() & final.keys()  # an earlier run has generated them for these parents
     show(grant_lines("grant", granted, existing - own))
     show(grant_lines("revoke", gained(final, roles.live)))
-    warn(roles.warnings)
+    warn([*change.warnings, *roles.warnings])
 
 
 def _advise(session: Session, change: Change, parent: Parent, outcome: Outcome, *, lacks_roles: bool) -> None:

@@ -5,7 +5,7 @@ from apis.problems import Gone, Invalid
 from apis.reasons import Reason
 from manager.apply.change import parents_in
 from manager.apply.following import follow
-from manager.apply.removal import Removal, delete_parent, end_with_parent, plan_removal
+from manager.apply.removal import Removal, check_removal, delete_parent, end_with_parent, plan_removal
 from manager.apply.roles import delete_roles
 from manager.apply.session import Session
 from manager.cli.apply.inputs import namespace_of, opened, read_files, repeatable
@@ -37,6 +37,7 @@ async def delete_parents(names: tuple[str, ...], paths: tuple[str, ...], options
             return 0
         if not ask(f"Delete this from {session.server}?", yes=options.yes):
             return 1
+        await check_removal(session, named, removal, replans=not options.yes)
         with repeatable():
             return await _delete(session, named, removal, options)
 

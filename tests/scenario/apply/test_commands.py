@@ -181,8 +181,8 @@ def test_runs_that_each_end_after_one_write_complete_the_change(stage, admin):
     stage.manager()
     send = checks.send  # that module must be imported before the patch, so that its dry runs keep working
 
-    async def interrupted(*arguments):
-        await send(*arguments)
+    async def interrupted(*arguments, **preconditions):
+        await send(*arguments, **preconditions)
         raise Unavailable("the connection was closed")
 
     for target in (A, B):
