@@ -135,7 +135,7 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     planner = replace(planner, preview=PendingDryRun(session.cluster, planner, files, pending))
     before = UserView(session.planner_for(parents).reader, pending=pending)
     planner = replace(planner, given=GivenObjects([write.key for write in objects], before))
-    change = Change(parents, objects, roles, await forecast(planner, parents))
+    change = Change(parents, objects, roles, await forecast(planner, parents, session.planner_for(parents)))
     _check_specs(change)
     check_order(change.forecast, objects)
     in_teams = {write.key for write in roles.writes if is_elsewhere(write.key)}  # their failure stops nothing

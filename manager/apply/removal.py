@@ -48,7 +48,7 @@ async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: 
     planner = replace(
         planner, reader=Deletions(planner.reader, deleted, planner.now), given=GivenObjects(deleted, planner.reader)
     )
-    planned = await forecast(planner, named)
+    planned = await forecast(planner, named, session.planner_for(named))
     refuse_risks(planned.risks)
     return Removal(parents, roles, planned)
 

@@ -13,13 +13,14 @@ from manager.controller.cache import Cache
 from manager.controller.inventories import Inventories
 from manager.dryrun.folder import Folder, openapi
 from manager.dryrun.overlay import Overlay
+from manager.inspect.claims import with_claims
+from manager.inspect.effects import only_effects
 from manager.inspect.order_risks import with_order_risks
 from manager.inspect.plan import plan
 from manager.inspect.plan_report import Omission, OrderRisk, PlanReport
 from manager.inspect.planner import Planner
 from manager.kube.client import ApiCluster
 from manager.render.coercion import Schemas
-from policy.apply.progress import State, outcome_of
 
 
 @value_class
@@ -54,7 +55,7 @@ class Session:
 
 @value_class
 class Forecast:
-    """The plans of the given parents, and of the others that are affected. `unknown` has those whose Tenant cannot be read."""
+    """The plans of the given parents, and what the change causes in others. `unknown` has those whose Tenant cannot be read."""
 
     reports: Sequence[PlanReport]
     omissions: Sequence[Omission]
@@ -62,27 +63,19 @@ class Forecast:
     risks: Sequence[tuple[Parent, OrderRisk]]  # they are not in `reports`, because the command avoids them
 
 
-async def forecast(planner: Planner, parents: Sequence[Parent]) -> Forecast:
-    """Plan all parents, because one can copy or inherit the targets of another."""
+async def forecast(planner: Planner, parents: Sequence[Parent], before: Planner) -> Forecast:
+    """Plan all parents, because one can copy or inherit the targets of another. `before` reads the unchanged cluster."""
     omissions: list[Omission] = []
     keys = {parent.ref.key for parent in parents}
-    reports, unknown = [], []
     planner = replace(planner, omit=omissions.append)
     planned = await with_order_risks(planner, await plan(planner))
     risks = [(report.parent, risk) for report in planned for risk in report.risks]
-    for report in (replace(each, risks=()) for each in planned):
-        is_given = report.parent.ref.key in keys
-        if is_given and report.problem is not None and report.problem.reason == Reason.TENANTS_UNKNOWN:
+    effects = await only_effects([replace(each, risks=()) for each in planned], keys, replace(before, omit=omissions.append))
+    reports, unknown = [], []
+    for report in await with_claims(planner, effects):
+        if report.problem is not None and report.problem.reason == Reason.TENANTS_UNKNOWN and report.parent.ref.key in keys:
             unknown.append(report)
-        elif not is_given and _starts_failing(report):
-            reports.append(replace(report, notes=(*report.notes, "the targets that it can no longer render stay as they are")))
-        elif is_given or any(target.outcome.succeeds or target.revoked for target in report.targets):
+        else:
             reports.append(report)
     is_local = all(parent.namespace for parent in parents)  # a tenant is not meant to read the platform's kinds
     return Forecast(reports, () if is_local else list(dict.fromkeys(omissions)), unknown, risks)
-
-
-def _starts_failing(report: PlanReport) -> bool:
-    """Whether a Ready parent loses a source that it needs."""
-    lacks_source = any(each.problem.reason == Reason.SOURCE_MISSING for each in report.problems)
-    return lacks_source and outcome_of(report.parent).state is State.READY

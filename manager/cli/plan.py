@@ -6,12 +6,13 @@ import json
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
+from manager.cli.apply.options import verbose_option
 from manager.cli.common import (
     Progress,
     Strict,
@@ -24,7 +25,14 @@ from manager.cli.common import (
 from manager.cli.plan_sources import PlanSources, files_namespace_option, looking, source_options, validate_option
 
 if TYPE_CHECKING:
-    from manager.inspect.plan_report import Omission, PlanReport
+    from manager.inspect.plan_report import Claims, Omission, PlanReport
+
+
+class Planned(NamedTuple):
+    """The plans of the parents, and the claims in the other namespaces that --delete names."""
+
+    reports: Sequence[PlanReport]
+    claims: Sequence[Claims] = ()
 
 
 @click.command(cls=Strict)
@@ -47,9 +55,10 @@ if TYPE_CHECKING:
     show_default=True,
     help="The output format. Use markdown for a comment on a pull request.",
 )
+@verbose_option
 @click.argument("names", nargs=-1, metavar="[KIND/NAME ...]")
 @failing_plainly
-def plan(output: str, names: tuple[str, ...], **given: Any) -> int:
+def plan(output: str, verbose: bool, names: tuple[str, ...], **given: Any) -> int:
     """Show which objects Copyhold would create, change or delete.
 
     The command writes nothing. It plans all parents (the resources that manage other objects, such as a GlobalTenantResource),
@@ -57,7 +66,7 @@ def plan(output: str, names: tuple[str, ...], **given: Any) -> int:
 
     With only -f, no cluster is needed: the files are treated as the content of the cluster. Without -f, or with --context or
     --kubeconfig, each change is sent to the cluster as a server-side dry run, with the parent's ServiceAccount. Use -f together
-    with --context to see what a pull request would change.
+    with --context to see what a pull request would change: the pending work of other parents is then left out.
 
     \b
     Examples:
@@ -72,8 +81,13 @@ def plan(output: str, names: tuple[str, ...], **given: Any) -> int:
       2  there are changes
     """
     omissions: list[Omission] = []
+    view = PlanSources(**given)
+    if view.offline and output == "text":
+        from manager.cli.plan_output.text import OFFLINE
+
+        put([(OFFLINE, "yellow")])  # before the notes about the files
     try:
-        reports = plan_with_progress(PlanSources(**given), names, omissions.append)
+        planned = plan_with_progress(view, names, omissions.append)
     except Problem as problem:
         from manager.cli.plan_output import markdown, structured
 
@@ -84,19 +98,20 @@ def plan(output: str, names: tuple[str, ...], **given: Any) -> int:
         elif output != "text":
             _print(structured.failure(problem), output)
         raise
-    return _report(reports, list(dict.fromkeys(omissions)), output)
+    return _report(planned, list(dict.fromkeys(omissions)), output, offline=view.offline, verbose=verbose)
 
 
-def _report(reports: Sequence[PlanReport], omissions: Sequence[Omission], output: str) -> int:
+def _report(planned: Planned, omissions: Sequence[Omission], output: str, *, offline: bool, verbose: bool) -> int:
     from manager.cli.plan_output import markdown, structured, text
     from manager.inspect.plan_report import exit_code
 
+    reports, claims = planned
     if output == "text":
-        put((line.text, line.style) for line in text.lines(reports, omissions))
+        put((line.text, line.style) for line in text.lines(reports, omissions, claims, offline=offline, verbose=verbose))
     elif output == "markdown":
-        click.echo(markdown.comment(reports, omissions), nl=False)
+        click.echo(markdown.comment(reports, omissions, claims, offline=offline), nl=False)
     else:
-        _print(structured.document(reports, omissions), output)
+        _print(structured.document(reports, omissions, claims, offline=offline), output)
     return exit_code(reports, omissions)
 
 
@@ -109,15 +124,13 @@ def _print(document: dict[str, Any], output: str) -> None:
         click.echo(compact_yaml(document, width=120), nl=False)
 
 
-def plan_with_progress(
-    view: PlanSources, names: Sequence[str], omit: Callable[[Omission], None] | None = None
-) -> Sequence[PlanReport]:
+def plan_with_progress(view: PlanSources, names: Sequence[str], omit: Callable[[Omission], None] | None = None) -> Planned:
     """Run `run_plan` in a new event loop, and show the progress on a terminal."""
 
     if path := next((name for name in names if not view.paths and Path(name).exists()), None):
         raise Invalid(Reason.INVALID, f"{path} is a file or a folder: pass it with -f")
 
-    async def work() -> Sequence[PlanReport]:
+    async def work() -> Planned:
         with Progress() as progress:
             return await run_plan(view, names, progress, omit)
 
@@ -126,11 +139,20 @@ def plan_with_progress(
 
 async def run_plan(
     view: PlanSources, names: Sequence[str], progress: Callable[[str], None], omit: Callable[[Omission], None] | None = None
-) -> Sequence[PlanReport]:
+) -> Planned:
     """The plan of each parent in the files, in the cluster, or in both. Raises problems."""
     async with looking(view, progress, needs_parent=True) as planner:
+        from manager.inspect.claims import claims_deleted_by_user, with_claims
+        from manager.inspect.effects import only_effects
         from manager.inspect.order_risks import with_order_risks
         from manager.inspect.plan import plan as make
 
         planner = replace(planner, omit=omit)
-        return await with_order_risks(planner, await make(planner, names))
+        reports = await with_order_risks(planner, await make(planner, names))
+        if planner.only_renders:
+            return Planned(reports)
+        given = planner.given
+        if given is not None and given.keys and not names:
+            own = {*given.keys, *(key._replace(namespace="") for key in given.keys)}  # the server ignores a needless namespace
+            reports = await only_effects(reports, own, replace(planner, reader=given.before))
+        return Planned(await with_claims(planner, reports), await claims_deleted_by_user(planner, reports))

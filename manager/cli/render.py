@@ -45,7 +45,7 @@ def render(output: str, show_secrets: bool, names: tuple[str, ...], **given: Any
     from manager.inspect import rendered
 
     sources = PlanSources(render_only=True, **given)
-    reports = plan_with_progress(sources, names)
+    reports = plan_with_progress(sources, names).reports
     errors = list(rendered.errors(reports))
     if reports and not errors and not any(report.targets for report in reports):
         where = "add the Tenants and Namespaces to the files, or use --context" if sources.offline else "check the selectors"

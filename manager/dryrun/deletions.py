@@ -52,6 +52,7 @@ class Deletions(Layer):
 
     def __init__(self, below: ClusterReader, deleted: Mapping[Key, Manifest], now: datetime) -> None:
         super().__init__(below)
+        self.undeleted = below
         self.keys = frozenset(deleted)
         self._owners = _owners(deleted)
         self._time = format_time(now)

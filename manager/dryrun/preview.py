@@ -9,6 +9,8 @@ it from managedFields, without the server's defaults.
 | `marks` | Adopt, Apply | Copyhold's labels and annotations would change |
 | `taken` | Adopt, Apply | fields of other field managers: a Conflict, or the fields that `force` takes over |
 | `falls` | Release | fields that no other field manager owns |
+| `defaults` | Release | those of `falls` that get a default; None without a dry run |
+| `stays` | Release | in place of `falls`, if the server refuses the object without them: the controller then orphans it |
 | `recreated` | Apply | the object would be deleted and created again (`policy.recreate`, or a new `roleRef`) |
 | `note` | Adopt, Apply | the next `Record.note`, if the apply inherits fields |
 | `result` | Create, Adopt, Apply | the object after the write, with the values of a Secret |
@@ -16,20 +18,22 @@ it from managedFields, without the server's defaults.
 """
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import field, replace
 from typing import TYPE_CHECKING, Any, Protocol
 
+import orjson
+
 from apis.intent import Identity
 from apis.meta import Manifest
-from apis.problems import Blocked, Conflict, Forbidden, Gone, ImpersonationDenied, Problem, Rejected
+from apis.problems import Blocked, Conflict, Forbidden, Gone, ImpersonationDenied, Invalid, Problem, Rejected, Stale
 from apis.values import value_class
 from manager.dryrun.listed_targets import ListedTargets
 from manager.kube.interfaces import Actor, Cluster, Resource
 from manager.kube.permissions import is_allowed_for
 from manager.reconcile.applying.denials import Denials
-from manager.reconcile.applying.ssa import actor_for, send_apply, stored_entries
+from manager.reconcile.applying.ssa import actor_for, proof_for, resource_for, send_apply, stored_entries
 from manager.reconcile.applying.transfer import PlannedTransfer
 from manager.reconcile.applying.writing import check_recreate
 from manager.reconcile.planning.creation import check_creation
@@ -51,11 +55,13 @@ from policy.plan.writing.write_options import (
     without,
 )
 from policy.ssa.agreement import disputed
+from policy.ssa.entries import entries_of, replacing
 from policy.ssa.fields import step
 from policy.ssa.hand_over import before_release
 from policy.ssa.merge_lists import Lists, merged_paths
-from policy.ssa.outcomes import after_create, with_owner
-from policy.ssa.payload import SERVER_SET, is_mark
+from policy.ssa.outcomes import after_create, remaining, with_owner
+from policy.ssa.ownership import field_manager
+from policy.ssa.payload import SERVER_SET, identity_only, is_mark
 from policy.ssa.simulate import falling, held_by_others, simulate_apply
 
 if TYPE_CHECKING:  # it loads a part of the embedded cluster, which the Python library does not need
@@ -85,15 +91,22 @@ class Preview:
     recreated: bool = False
     note: str | None = None
     result: Manifest | None = field(default=None, repr=False, compare=False)
+    defaults: tuple[str, ...] | None = None
+    stays: tuple[str, ...] = ()
 
     def without_values(self) -> "Preview":
         """The same preview with only the paths of the changes. The name of a list entry is a value too."""
-        paths = dict.fromkeys(_up_to_entry(change.path) for change in self.changes)
-        return replace(self, changes=tuple(map(FieldChange, paths)), falls=tuple(dict.fromkeys(map(_up_to_entry, self.falls))))
+        changed = _up_to_entries(change.path for change in self.changes)
+        falls = _up_to_entries(self.falls)
+        # A shortened path stands for several fields, of which only some may have a default.
+        defaults = self.defaults if falls == self.falls or not self.defaults else None
+        return replace(
+            self, changes=tuple(map(FieldChange, changed)), falls=falls, defaults=defaults, stays=_up_to_entries(self.stays)
+        )
 
 
-def _up_to_entry(path: str) -> str:
-    return re.split(r"\[\w*=", path, maxsplit=1)[0]
+def _up_to_entries(found: Iterable[str]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(re.split(r"\[\w*=", path, maxsplit=1)[0] for path in found))
 
 
 class Previewer(Protocol):
@@ -131,7 +144,7 @@ class DryRun:
             if decision.verb == Verb.RELEASE and decision.item.record is not None:
                 key, resource = decision.key, resource_of(decision.item.record)
                 live = await self._cluster.get(resource, key.namespace, key.name, metadata=True)
-                return preview_of(decision, owner, live)
+                return await self._release(decision, owner, live)
         except Problem as problem:
             return Preview(problem=await self._denials.explain_write(self._cluster, problem, decision, owner))
         return Preview()
@@ -165,6 +178,32 @@ class DryRun:
         except Forbidden:  # the user may not create SubjectAccessReviews
             self._may_review = False
             return True
+
+    async def _release(self, decision: Decision, owner: Owner, live: Manifest | None) -> Preview:
+        """Only the server knows which fields an object needs, and which have a default."""
+        preview = preview_of(decision, owner, live)
+        if live is None or not preview.falls or not _is_plain_release(decision, owner, live):
+            return preview
+        key, metadata = decision.key, live["metadata"]
+        body = identity_only(decision.source.ref, metadata["uid"], metadata["resourceVersion"])
+        try:
+            released = await self._cluster.apply(
+                resource_for(decision),
+                key.namespace,
+                key.name,
+                orjson.dumps(body),
+                manager=field_manager(owner.manager),
+                actor=actor_for(owner),
+                proof=proof_for(owner),
+                dry_run=True,
+                sensitive=True,
+            )
+        except Invalid:
+            return Preview(stays=preview.falls)
+        except (Blocked, Stale):  # without `defaults`, the plan names both possible results
+            return preview
+        left = remaining(live, released.object, owner.manager)
+        return replace(preview, defaults=tuple(path for path in preview.falls if path in left))
 
     async def _read(self, resource: Resource, decision: Decision, owner: Owner) -> Manifest | None:
         """If the controller must read the object too, the ServiceAccount's own read shows a missing permission."""
@@ -217,6 +256,13 @@ class DryRun:
         if not claim(decision, owner, before, leftovers(decision, problem)):
             raise with_remedy(decision, owner, problem)
         return _simulate(decision, owner, before)
+
+
+def _is_plain_release(decision: Decision, owner: Owner, live: Manifest) -> bool:
+    """Whether the release is one apply. The patch that precedes other releases has no dry run."""
+    prepared = before_release(live, owner.manager, decision.item.held)
+    has_patch = decision.former or merged_paths(live, owner.parent) or replacing(live, entries_of(prepared))
+    return not has_patch and not owner.temporary
 
 
 def _prepare(decision: Decision, owner: Owner, before: Manifest | None, stored: Lists | None = None) -> PreparedApply:

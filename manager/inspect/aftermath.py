@@ -33,7 +33,7 @@ class Write(NamedTuple):
             return self.target.preview.result or found
         if found is None or decision.verb == Verb.REMOVE:
             return None
-        if decision.verb == Verb.ORPHAN:
+        if decision.verb == Verb.ORPHAN or self.target.preview.stays:
             return after_orphan(found, self.parent.manager, labelled=decision.labels_orphan)
         return after_release(found, self.parent.manager, decision.item.held, labelled=decision.labels_orphan)
 

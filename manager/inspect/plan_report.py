@@ -32,6 +32,9 @@ QUIET = (
 )
 """The reasons for skipping a target that do not count as a failure."""
 
+SETTLED = frozenset({Reason.UNCHANGED, Reason.CONDITION_NOT_MET, Reason.CLEANED_UP, Reason.KEPT_SINCE_UPGRADE})
+"""The reasons for a Skip that lasts until the next edit."""
+
 
 class PlanState(StrEnum):
     """The state of a parent in a plan."""
@@ -62,6 +65,15 @@ CONFIRMATION = Wait("after a confirmation")
 
 
 @value_class
+class Claims:
+    """The PersistentVolumeClaims in a namespace that is deleted."""
+
+    namespace: str
+    names: tuple[str, ...] = ()
+    unknown: str = ""  # why they cannot be listed
+
+
+@value_class
 class PlannedTarget:
     """The decision for one target, and the changes that it would make."""
 
@@ -74,6 +86,7 @@ class PlannedTarget:
     old_role: str = ""  # the name of the role that the `revoked` subjects lose
     new_role: str = ""
     hidden: Hidden = Hidden.NOTHING  # print subjects and roles only through `plan_output.subjects`
+    claims: Claims | None = None  # only for the deletion of a Namespace
 
     @property
     def is_indefinite(self) -> bool:
@@ -203,6 +216,18 @@ class Omission:
 COUNTS = ("create", "adopt", "apply", "remove", "release", "orphan", "conflict", "failed", "unchanged", "skipped")
 _WRITES = frozenset(COUNTS[:6])
 _ERRORS = frozenset({"conflict", "failed"})
+
+
+def is_settled(target: PlannedTarget) -> bool:
+    """Whether nothing happens to the target until the next edit."""
+    is_quiet = target.count in ("unchanged", "skipped") and target.reason in SETTLED
+    changes_access = any(each.granted or each.revoked for each in (target, target.outcome))
+    return is_quiet and not target.waits and not changes_access
+
+
+def is_unchanged(report: PlanReport) -> bool:
+    """Whether the parent has no change, no wait and no error."""
+    return not (report.problem or report.problems or report.waves or report.risks) and all(map(is_settled, report.targets))
 
 
 def summary(reports: Iterable[PlanReport]) -> dict[str, int]:

@@ -8,7 +8,7 @@ from apis.meta import ORPHANED, Manifest
 from policy.ssa.entries import entries_of, granted, is_own, own_entry, part_of
 from policy.ssa.field_sets import Field, as_tree, fields_of, is_content, key_of, with_ancestors
 from policy.ssa.hand_over import before_release
-from policy.ssa.ownership import Holding, entry_of, extract
+from policy.ssa.ownership import Holding, entry_of, extract, paths
 from policy.ssa.simulate import simulate_apply
 from policy.ssa.transfer import rendered
 from policy.ssa.writers import without_marks
@@ -46,6 +46,12 @@ def _scalars(value: Any, path: Field) -> Iterator[Field]:
 def after_release(found: Manifest, manager: str, held: Collection[Holding], *, labelled: bool) -> Manifest:
     """The object without the fields that only this parent owns. The entries of merged lists are not removed."""
     return _after(before_release(found, manager, held), {}, manager, labelled=labelled)
+
+
+def remaining(found: Manifest, released: Manifest, manager: str) -> set[str]:
+    """The paths of a field manager that still have a value after their release."""
+    fields = fields_of({"fieldsV1": entry_of(found, manager)})
+    return set(paths(as_tree(frozenset(field for field in fields if reduce(part_of, field, released) is not None))))
 
 
 def after_orphan(found: Manifest, manager: str, *, labelled: bool) -> Manifest:

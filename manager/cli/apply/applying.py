@@ -41,7 +41,7 @@ async def apply_objects(session: Session, found: Sequence[Found], options: Optio
         if change.roles.live:
             planner = session.planner_for(change.parents, Folder(found))
             final = await final_roles(planner, change.parents, RoleScope(options.scope), change.forecast)
-    _show_change(change, final)
+    _show_change(change, final, verbose=options.verbose)
     warn(list(retention_warnings(change.parents, session.planner.permit_keep_for)))
     if options.dry_run:
         return 0
@@ -92,16 +92,16 @@ def _repaired(change: Change) -> set[Key]:
     return {parent.ref.key for parent in change.parents if change.roles.writes or parent.ref.key not in failing}
 
 
-def _show_change(change: Change, final: Objects) -> None:
+def _show_change(change: Change, final: Objects, *, verbose: bool) -> None:
     roles = change.roles
-    show(forecast_lines(change.forecast))
+    show(forecast_lines(change.forecast, verbose=verbose))
     objects = [("apply" if each.live else "create", each.key) for each in change.writes if each.key not in roles.wanted]
-    show(object_lines(objects, "apply", len(roles.writes)))
+    show(object_lines(objects, "apply", len(roles.writes), verbose=verbose))
     granted = gained(roles.live, roles.interim)
     existing = {holder for holder in granted if holder.namespace and ("create", holder) not in objects}
     own = grants_of(roles.live).keys() & final.keys()  # an earlier run has generated them for these parents
-    show(grant_lines("grant", granted, existing - own))
-    show(grant_lines("revoke", gained(final, roles.live)))
+    show(grant_lines("grant", granted, existing - own, verbose=verbose))
+    show(grant_lines("revoke", gained(final, roles.live), verbose=verbose))
     warn(roles.warnings)
 
 
@@ -118,7 +118,7 @@ def _advise(session: Session, change: Change, parent: Parent, outcome: Outcome, 
 async def _narrow(session: Session, change: Change, parent: Parent, options: Options) -> None:
     warnings: list[str] = []
     revoked = await narrow(session, parent, RoleScope(options.scope), change.roles.interim, warnings, force=options.force)
-    show(grant_lines("revoked", revoked))
+    show(grant_lines("revoked", revoked, verbose=options.verbose))
     warn(warnings)
     current = await session.read(parent) or parent
     if any(condition["type"] in KEPT for condition in current.status.get("conditions") or ()):

@@ -29,9 +29,9 @@ async def delete_parents(names: tuple[str, ...], paths: tuple[str, ...], options
             progress("planning")
             removal = await plan_removal(session, named, skip_rbac=options.skip_rbac, force=options.force)
         _report_missing(named, removal)
-        show(forecast_lines(removal.forecast))
+        show(forecast_lines(removal.forecast, verbose=options.verbose))
         show(object_lines([("delete", parent.ref.key) for parent in removal.parents], "delete", len(removal.roles.own)))
-        show(grant_lines("revoke", grants_of(removal.roles.own)))
+        show(grant_lines("revoke", grants_of(removal.roles.own), verbose=options.verbose))
         warn(removal.roles.warnings)
         if options.dry_run:
             return 0

@@ -21,6 +21,7 @@ class Options:
     force: bool
     timeout: float
     scope: str = "auto"
+    verbose: bool = False
 
 
 files_option = click.option(
@@ -33,6 +34,7 @@ files_option = click.option(
     metavar="PATH",
     help="A file or folder of manifests, or - for standard input. Can be repeated.",
 )
+verbose_option = click.option("--verbose", is_flag=True, help="List each object of the plan, instead of grouping equal ones.")
 scope_option = click.option(
     "--scope",
     type=click.Choice(["auto", "cluster", "namespace"]),
@@ -48,6 +50,7 @@ def shared_options(command: Callable[..., None]) -> Callable[..., None]:
     options = (
         click.option("-n", "--namespace", default="", metavar="NAME", help=namespace),
         yes_option,
+        verbose_option,
         click.option("--dry-run", is_flag=True, help="Show the plan and the permissions, and write nothing."),
         click.option("--skip-rbac", is_flag=True, help="Leave the ServiceAccount and its roles to an administrator."),
         click.option(

@@ -1,12 +1,14 @@
 """Prints the plan, the permissions and the progress of `apply`, `copy` and `delete`."""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from functools import partial
 
 from apis.kind import Parent
 from apis.meta import ACCOUNTS_NAMESPACE, Key
 from manager.apply.session import Forecast
 from manager.cli.common import NEEDS_USER, put, say
 from manager.cli.plan_output import PlanLine, text
+from manager.cli.plan_output.groups import MIN_GROUP, Entry, grouped, shortened
 from manager.cli.plan_output.targets import row
 from policy.apply.grants import Grants
 from policy.apply.progress import Outcome, State, argument
@@ -28,10 +30,10 @@ def warn(warnings: Iterable[str]) -> None:
         say(f"copyhold: warning: {warning}")
 
 
-def forecast_lines(forecast: Forecast) -> Iterator[PlanLine]:
+def forecast_lines(forecast: Forecast, *, verbose: bool = False) -> Iterator[PlanLine]:
     """The plan of the targets."""
     if forecast.reports:
-        yield from text.lines(forecast.reports, forecast.omissions)
+        yield from text.lines(forecast.reports, forecast.omissions, verbose=verbose)
     for report in forecast.unknown:
         yield PlanLine(str(report.parent), "bold")
         yield row("warning", f"the plan cannot show which targets are created or deleted: {report.problem}", "yellow")
@@ -39,39 +41,59 @@ def forecast_lines(forecast: Forecast) -> Iterator[PlanLine]:
         yield PlanLine("")
 
 
-def object_lines(objects: Sequence[tuple[str, Key]], role_verb: str, roles: int) -> Iterator[PlanLine]:
+def object_lines(objects: Sequence[tuple[str, Key]], role_verb: str, roles: int, *, verbose: bool = False) -> Iterator[PlanLine]:
     """What the command itself writes. The generated roles and bindings are only counted."""
     if objects or roles:
         yield PlanLine("Objects", "bold")
-    yield from (row(verb, str(key), "") for verb, key in objects)
+    entries = [Entry(key, partial(_object_line, verb)) for verb, key in objects]
+    yield from grouped(entries, verbose=verbose, names_all=any(verb == "delete" for verb, _ in objects))
     if roles:
         yield row(role_verb, counted(roles, "generated RBAC object"), "")
 
 
-def grant_lines(verb: str, grants: Grants, existing: Collection[Key] = ()) -> Iterator[PlanLine]:
+def _object_line(verb: str, subject: str) -> list[PlanLine]:
+    return [row(verb, subject, "")]
+
+
+def grant_lines(verb: str, grants: Grants, existing: Collection[Key] = (), *, verbose: bool = False) -> Iterator[PlanLine]:
     """The permissions of each subject. The `existing` ServiceAccounts may have other users."""
-    for holder, permissions in sorted(grants.items()):
-        yield PlanLine(f"Permissions of {holder}", "bold")
-        yield from (row(verb, line, "") for line in _described(permissions))
+
+    def holder_lines(holder: Key, subject: str) -> Iterator[PlanLine]:
+        permissions = grants[holder]
+        yield PlanLine(f"Permissions of {subject}", "bold")
+        yield from (row(verb, line, "") for line in _described(permissions, verbose=verbose))
         if holder in existing:
             yield row("warning", "the ServiceAccount already exists: all its users get these permissions", "yellow")
         has_users = holder.namespace not in ("", ACCOUNTS_NAMESPACE)
         if verb == "grant" and has_users and any(each.namespace != holder.namespace for each in permissions):
             yield row("note", f"every user who can run Pods in namespace {holder.namespace} can use them", "dim")
 
+    yield from grouped([Entry(holder, partial(holder_lines, holder)) for holder in sorted(grants)], verbose=verbose)
 
-def _described(permissions: Collection[Permission]) -> Iterator[str]:
+
+def _described(permissions: Collection[Permission], *, verbose: bool) -> Iterator[str]:
     by_namespace: dict[str, list[Permission]] = {}
     for each in sorted(permissions):
         by_namespace.setdefault(each.namespace, []).append(each)
-    places: dict[str, list[str]] = {}
+    places: dict[str, dict[tuple[str, ...], list[str]]] = {}  # by verbs and resource, and then by the names
     for namespace, found in by_namespace.items():
         for rule in rules(found):
             resource = ".".join(rule.get("nonResourceURLs") or [*rule["resources"], *rule["apiGroups"]]).rstrip(".")
-            names = f" named {', '.join(rule['resourceNames'])}" if "resourceNames" in rule else ""
-            places.setdefault(f"{', '.join(rule['verbs'])} on {resource}{names}", []).append(namespace)
-    for what, namespaces in places.items():
-        yield f"{what} in {'the whole cluster' if '' in namespaces else ', '.join(namespaces)}"
+            by_names = places.setdefault(f"{', '.join(rule['verbs'])} on {resource}", {})
+            by_names.setdefault(tuple(rule.get("resourceNames", ())), []).append(namespace)
+
+    listed = ", ".join if verbose else shortened
+    for what, by_names in places.items():
+        # A permission for all names, or for the whole cluster, always has its own line.
+        narrow = {names: spaces for names, spaces in by_names.items() if names and "" not in spaces}
+        merged = narrow if len(narrow) >= MIN_GROUP and not verbose else {}
+        for names, spaces in by_names.items():
+            if names not in merged:
+                named = f" named {listed(names)}" if names else ""
+                yield f"{what}{named} in {'the whole cluster' if '' in spaces else listed(spaces)}"
+        if merged:
+            objects = sorted(f"{space}/{name}" for names, spaces in merged.items() for space in spaces for name in names)
+            yield f"{what} named {shortened(objects)}"
 
 
 def show_outcome(parent: Parent, outcome: Outcome) -> None:

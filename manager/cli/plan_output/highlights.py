@@ -1,27 +1,51 @@
 """The sections at the start of a plan: deletions of data, changes of access, and the kinds that are left out."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from functools import partial
+from typing import NamedTuple
 
 from apis.kind import Parent
-from manager.cli.plan_output.targets import STYLES, PlanLine, fails, is_written, row, subject_changes, when
+from manager.cli.plan_output.groups import Entry, grouped
+from manager.cli.plan_output.targets import STYLES, PlanLine, claim_lines, fails, is_written, row, subject_changes, when
 from manager.inspect.order_risks import cause, remedy
-from manager.inspect.plan_report import Omission, OrderRisk, PlannedTarget, PlanReport
+from manager.inspect.plan_report import Claims, Omission, OrderRisk, PlannedTarget, PlanReport
 from policy.kube.contents import grants_access
 from policy.plan.decide import Verb
 from policy.plan.messages.failures import located
 
 
-def highlights(reports: Sequence[PlanReport], omissions: Sequence[Omission]) -> dict[str, list[PlanLine]]:
-    """The sections that are not empty, by title. Each has one line for each target or kind."""
+class Highlight(NamedTuple):
+    """A section, and the number of its objects or kinds."""
+
+    size: int
+    lines: list[PlanLine]
+
+
+def highlights(
+    reports: Sequence[PlanReport], omissions: Sequence[Omission], claims: Sequence[Claims], *, verbose: bool
+) -> dict[str, Highlight]:
+    """The sections that are not empty, by title. Each deletion of data is named, even in a group."""
     targets = [(report.parent, target) for report in reports for target in report.targets]
-    deletions = [_target_line(parent, target) for parent, target in targets if target.outcome.deletes_data]
     risks = [_risk_line(report.parent, risk) for report in reports for risk in report.risks]
+    deletions = [_entry(parent, target) for parent, target in targets if target.outcome.deletes_data]
+    by_user = [line for each in claims for line in _namespace_lines(each)]
+    access = [_entry(parent, target) for parent, target in targets if _changes_access(target)]
+    data = [*risks, *by_user, *grouped(deletions, verbose=verbose, names_all=True)]
     sections = {
-        "Deletions of data": [*risks, *deletions],
-        "Changes of access": [_target_line(parent, target) for parent, target in targets if _changes_access(target)],
-        "Kinds that are left out": [_omission_line(omission) for omission in omissions],
+        "Deletions of data": Highlight(len(risks) + len(claims) + len(deletions), data),
+        "Changes of access": Highlight(len(access), list(grouped(access, verbose=verbose))),
+        "Kinds that are left out": Highlight(len(omissions), [_omission_line(omission) for omission in omissions]),
     }
-    return {title: found for title, found in sections.items() if found}
+    return {title: found for title, found in sections.items() if found.size}
+
+
+def _entry(parent: Parent, target: PlannedTarget) -> Entry:
+    return Entry(target.decision.key, partial(_target_lines, parent, target))
+
+
+def _namespace_lines(claims: Claims) -> Iterator[PlanLine]:
+    yield row("remove", f"Namespace {claims.namespace}, by --delete", "bold red")
+    yield from claim_lines(claims)
 
 
 def _changes_access(target: PlannedTarget) -> bool:
@@ -37,15 +61,16 @@ def _changes_access(target: PlannedTarget) -> bool:
     return any(not path.startswith(ignored) for path in paths)
 
 
-def _target_line(parent: Parent, target: PlannedTarget) -> PlanLine:
+def _target_lines(parent: Parent, target: PlannedTarget, subject: str) -> Iterator[PlanLine]:
     final = target.outcome
     verb = "recreate" if final.preview.recreated else final.verb.lower()
-    text = f"{target.decision.key}{when(target)}, by {parent}"
+    text = f"{subject}{when(target)}, by {parent}"
     if changes := subject_changes(target):
         text += f": {'; '.join(changes)}"
     if role := next((each for each in final.preview.changes if each.path == ".roleRef.name" and each.after), None):
         text += f"; the role changes from {role.before} to {role.after}"
-    return row(final.count if fails(final) else verb, text, "bold red" if final.deletes_data else STYLES[final.verb])
+    yield row(final.count if fails(final) else verb, text, "bold red" if final.deletes_data else STYLES[final.verb])
+    yield from claim_lines(final.claims)
 
 
 def _risk_line(parent: Parent, risk: OrderRisk) -> PlanLine:

@@ -11,8 +11,8 @@ from apis.problems import Problem
 from apis.values import value_class
 from manager.cli.plan_output.highlights import highlights
 from manager.cli.plan_output.targets import PlanLine, row
-from manager.cli.plan_output.text import is_unchanged, parent_lines, total
-from manager.inspect.plan_report import Omission, PlanReport, exit_code
+from manager.cli.plan_output.text import OFFLINE, parent_lines, total
+from manager.inspect.plan_report import Claims, Omission, PlanReport, exit_code, is_unchanged
 from policy.kube.conditions import cut
 from policy.plan.messages.failures import counted
 
@@ -36,7 +36,7 @@ class _Section:
         code = "\n".join(cut(line.text, MAX_LINE) for line in self.lines[:count])
         fence = "`" + max(re.findall("``+", code), key=len, default="``")
         hidden = len(self.lines) - count
-        note = f"Not shown: {counted(hidden, 'line')}. Run the command with `-o text` to see all." if hidden else ""
+        note = f"Not shown: {counted(hidden, 'line')}. Run the command with `-o text --verbose` to see all." if hidden else ""
         return "".join(f"{block}\n\n" for block in (self.opening, f"{fence}text\n{code}\n{fence}", note, self.closing) if block)
 
     def size(self, count: int) -> int:
@@ -48,14 +48,20 @@ class _Section:
         return self.first(bisect_right(range(1, len(self.lines) + 1), limit, key=self.size))
 
 
-def comment(reports: Sequence[PlanReport], omissions: Sequence[Omission] = ()) -> str:
+def comment(
+    reports: Sequence[PlanReport], omissions: Sequence[Omission] = (), claims: Sequence[Claims] = (), *, offline: bool = False
+) -> str:
     """The totals and the highlights, followed by the parents in collapsed sections."""
-    sections = [_Section(f"### Copyhold plan: {_verdict(reports, omissions)}", [total(reports, omissions)])]
-    sections += [_Section(f"#### {title} ({len(found)})", found) for title, found in highlights(reports, omissions).items()]
+    heading = f"### Copyhold plan: {_verdict(reports, omissions, claims)}"
+    totals = total(reports, omissions, claims, offline=offline)
+    sections = [_Section(f"{heading}\n\n{OFFLINE}" if offline else heading, [totals])]
+    for title, found in highlights(reports, omissions, claims, verbose=True).items():
+        sections.append(_Section(f"#### {title} ({found.size})", found.lines))
     for verdict in ("errors", "changes", "no changes"):
         if parents := [report for report in reports if _verdict([report]) == verdict]:
             opening = f"<details><summary>{counted(len(parents), 'parent')} with {verdict}</summary>"
-            sections.append(_Section(opening, [line for report in parents for line in parent_lines(report)], "</details>"))
+            lines = [line for report in parents for line in parent_lines(report, offline=offline, verbose=True)]
+            sections.append(_Section(opening, lines, "</details>"))
     return _fit(sections)
 
 
@@ -65,10 +71,10 @@ def failure_comment(problem: Problem) -> str:
     return _fit([_Section("### Copyhold plan: failed", [row("error", message, "") for message in messages])])
 
 
-def _verdict(reports: Sequence[PlanReport], omissions: Sequence[Omission] = ()) -> str:
+def _verdict(reports: Sequence[PlanReport], omissions: Sequence[Omission] = (), claims: Sequence[Claims] = ()) -> str:
     if exit_code(reports, omissions) == 1:
         return "errors"
-    return "no changes" if all(map(is_unchanged, reports)) else "changes"
+    return "no changes" if all(map(is_unchanged, reports)) and not claims else "changes"
 
 
 def _fit(sections: Sequence[_Section]) -> str:

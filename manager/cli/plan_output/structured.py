@@ -6,6 +6,8 @@ Within `plan.copyhold.dev/v1`, fields are only ever added. Empty fields are omit
     kind: Plan
     exitCode: 0 | 1 | 2
     summary: {create, adopt, apply, remove, release, orphan, conflict, failed, unchanged, skipped}   # numbers of targets
+    offline: true                      # no cluster was read
+    deletedNamespaces: [{name, claims, claimsUnknown}]   # those of --delete that are no targets, if they may have claims
     errors: [{file, document, reason, message}]   # why no plan could be made; `parents` is empty then
     omissions: [{kind, message, mayHideChanges}]  # the kinds that the user may not read
     parents:
@@ -36,7 +38,10 @@ Within `plan.copyhold.dev/v1`, fields are only ever added. Empty fields are omit
         changes: [{path, before, after}]   # values only if they may be shown
         marks: true                    # Copyhold's labels and annotations on it change
         taken: {path: manager}         # fields of other field managers: the cause of a Conflict, or what `force` takes over
-        falls: [path]                  # fields that revert to their defaults when they are released
+        falls: [path]                  # fields that a release removes, or resets to their defaults
+        stays: [path]                  # fields that keep the parent's values, because the server refuses their release
+        claims: [name]                 # the PersistentVolumeClaims that are deleted with a Namespace
+        claimsUnknown: text            # why they cannot be listed
         problem: {reason, message}     # why the server rejects it
         granted, revoked: [text]       # the subjects that a binding gains and loses, even on a Skip or with a problem
         waits: [text]                  # when the change happens, such as "in wave 3"
@@ -53,12 +58,14 @@ from manager.cli.plan_output.subjects import granted, revoked
 from manager.dryrun.preview import FieldChange
 from manager.inspect.inputs import InputErrors
 from manager.inspect.order_risks import cause, remedy
-from manager.inspect.plan_report import Omission, OrderRisk, PlannedTarget, PlanReport, exit_code, summary
+from manager.inspect.plan_report import Claims, Omission, OrderRisk, PlannedTarget, PlanReport, exit_code, summary
 
 API_VERSION = "plan.copyhold.dev/v1"
 
 
-def document(reports: Sequence[PlanReport], omissions: Sequence[Omission] = ()) -> Manifest:
+def document(
+    reports: Sequence[PlanReport], omissions: Sequence[Omission] = (), claims: Sequence[Claims] = (), *, offline: bool = False
+) -> Manifest:
     """The reports as a document. The module docstring describes its format."""
     return {
         "apiVersion": API_VERSION,
@@ -66,6 +73,7 @@ def document(reports: Sequence[PlanReport], omissions: Sequence[Omission] = ()) 
         "exitCode": exit_code(reports, omissions),
         "summary": summary(reports),
         **_without_empty(omissions=[omission_document(omission) for omission in omissions]),
+        **_without_empty(offline=offline, deletedNamespaces=[{"name": each.namespace, **_claims(each)} for each in claims]),
         "parents": [_parent(report) for report in reports],
     }
 
@@ -156,12 +164,18 @@ def _action(target: PlannedTarget, **identity: Any) -> Manifest:
         deletesData=target.deletes_data,
         taken=dict(preview.taken),
         falls=list(preview.falls),
+        stays=list(preview.stays),
+        **_claims(target.claims),
         problem=_problem(preview.problem),
         granted=granted(target).names,
         revoked=revoked(target).names,
         waits=target.wait_ends,
         later=_action(target.later) if target.later else None,
     )
+
+
+def _claims(claims: Claims | None) -> Manifest:
+    return {} if claims is None else _without_empty(claims=list(claims.names), claimsUnknown=claims.unknown)
 
 
 def _change(change: FieldChange) -> Manifest:

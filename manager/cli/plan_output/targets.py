@@ -9,8 +9,8 @@ from apis.reasons import Reason
 from apis.values import value_class
 from manager.cli.plan_output.subjects import granted, revoked
 from manager.common.frontends import plain
-from manager.dryrun.preview import FieldChange
-from manager.inspect.plan_report import PlannedTarget
+from manager.dryrun.preview import FieldChange, Preview
+from manager.inspect.plan_report import Claims, PlannedTarget
 from policy.plan.decide import Verb
 
 STYLES = {
@@ -68,14 +68,24 @@ def subject_changes(target: PlannedTarget) -> list[str]:
     return changes
 
 
-def target_lines(target: PlannedTarget) -> Iterator[PlanLine]:
+def claim_lines(claims: Claims | None) -> Iterator[PlanLine]:
+    """The claims that are deleted with the Namespace of the preceding line."""
+    if claims is None:
+        return
+    if claims.unknown:
+        yield row("", f"with all its PersistentVolumeClaims, which are unknown: {claims.unknown}", "bold red")
+    for name in claims.names:
+        yield row("", f"with its PersistentVolumeClaim {name}", "bold red")
+
+
+def target_lines(target: PlannedTarget, subject: str) -> Iterator[PlanLine]:
     """The verb and the changes of the outcome. A waiting target has the reason and the message of its wait."""
     final = target.outcome
     preview = final.preview
     force = ", forced" if final.force and preview.taken else ""
     verb = "invalid" if isinstance(preview.problem, Invalid) else final.verb.lower()
     style = STYLES[final.verb] if preview.problem is None else "bold red"
-    yield row(verb, f"{target.decision.key}{when(target)} ({target.reason}{force}){_message(target)}", style)
+    yield row(verb, f"{subject}{when(target)} ({target.reason}{force}){_message(target)}", style)
     if target.later and fails(final):
         yield row("", f"it will fail ({final.reason}){_message(final)}", "bold red")
     for change in subject_changes(target):
@@ -101,8 +111,24 @@ def _change_lines(target: PlannedTarget) -> Iterator[PlanLine]:
         yield row("", "only Copyhold's labels and annotations change", style)
     for path, manager in sorted(preview.taken.items()):
         yield row("", f"{path} {'is taken over from' if target.force else 'is owned by'} field manager {manager}", style)
+    yield from (row("", text, style) for text in _released(preview))
+    if preview.falls and target.decision.source.policy.force:
+        yield row("", "values that `force` has overwritten are not restored", style)
+
+
+def _released(preview: Preview) -> Iterator[str]:
+    """What becomes of the fields that only this parent owns."""
+    for path in preview.stays:
+        yield f"{path} keeps this parent's value"
+    if preview.stays:
+        yield "the API server refuses the object without these fields: edit or delete it by hand afterwards"
     for path in preview.falls:
-        yield row("", f"{path} is released and returns to its default", style)
+        if preview.defaults is None:
+            yield f"{path} is removed, or returns to its default"
+        else:
+            yield f"{path} returns to its default" if path in preview.defaults else f"{path} is removed"
+    if preview.falls and preview.defaults is None:
+        yield "if the API server refuses the object without these fields, they keep this parent's values"
 
 
 def _values(change: FieldChange) -> str:

@@ -1,5 +1,6 @@
 """The text, the Markdown and the document of a plan, from constructed reports."""
 
+import json
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -8,15 +9,18 @@ import pytest
 from click.testing import CliRunner
 from markdown_it import MarkdownIt
 
+from apis.meta import Key
 from apis.problems import Blocked, Forbidden, Invalid
 from apis.reasons import Reason
+from manager.cli.apply.output import grant_lines, object_lines
 from manager.cli.commands import main
 from manager.cli.plan_output import document, lines
 from manager.cli.plan_output.markdown import comment, failure_comment
 from manager.dryrun.preview import FieldChange, Preview
-from manager.inspect.plan_report import Omission, PlannedTarget, PlanReport, PlanState, Wait
+from manager.inspect.plan_report import Claims, Omission, PlannedTarget, PlanReport, PlanState, Wait
 from manager.inspect.waits import while_cordoned
 from policy.plan.decide import PRUNES, Decision, Verb
+from policy.rbac.permissions import Permission
 from tests.support.build import item, live, parent, record, want
 
 PARENT = "GlobalTenantResource baseline"
@@ -26,9 +30,10 @@ ALICE = ("User alice",)
 REFUSED = Preview(problem=Forbidden("not allowed"))
 
 
-def target(verb: Verb, kind: str = "ConfigMap", preview: Preview | None = None, **fields: Any) -> PlannedTarget:
-    """The target a/x."""
-    desired = want("x", kind=kind, namespace="a", api="rbac.authorization.k8s.io/v1" if "Role" in kind else "v1")
+def target(verb: Verb, kind: str = "ConfigMap", preview: Preview | None = None, at: str = "a/x", **fields: Any) -> PlannedTarget:
+    """The target with the namespace and name `at`."""
+    namespace, name = at.split("/")
+    desired = want(name, kind=kind, namespace=namespace, api="rbac.authorization.k8s.io/v1" if "Role" in kind else "v1")
     decision = Decision(item(None if verb in PRUNES else desired, live(), record(desired)), verb, Reason.CHANGED)
     return PlannedTarget(decision, preview or Preview(), **fields)
 
@@ -124,6 +129,81 @@ def test_waiting_change_shows_its_fields_and_its_failure() -> None:
         '            .data.a: "1" -> "2"',
         "2 to apply later, 1 to fail in wave 2",
     ]
+
+
+SPACES = [f"team-{number:02}" for number in range(40)]
+
+
+def test_equal_targets_are_grouped_and_a_different_one_is_not() -> None:
+    equal = [target(Verb.CREATE, "RoleBinding", at=f"{space}/x", granted=ALICE) for space in SPACES]
+    planned = report(*equal, target(Verb.CREATE, "RoleBinding", granted=("User eve",)))
+    names = "            team-00, team-01, team-02, team-03, team-04 and 35 more (--verbose lists all)"
+    assert text(planned) == [
+        "Changes of access",
+        f"  create    {BINDING} x in 40 namespaces, by {PARENT}: grants User alice",
+        names,
+        f"  create    {BINDING} a/x, by {PARENT}: grants User eve",
+        "",
+        PARENT,
+        f"  create    {BINDING} x in 40 namespaces (Changed)",
+        names,
+        "            grants User alice",
+        f"  create    {BINDING} a/x (Changed)",
+        "            grants User eve",
+        "41 to create",
+    ]
+    assert sum("team-39/x" in line.text for line in lines([planned], verbose=True)) == 2
+
+
+@pytest.mark.parametrize("place", ["{}/data", "a/{}"])
+def test_a_group_names_each_deletion_of_data(place: str) -> None:
+    shown = text(report(*(target(Verb.REMOVE, CLAIM, at=place.format(space)) for space in SPACES)))
+    assert len(shown) < 15
+    assert all(space in " ".join(shown[: shown.index("")]) for space in SPACES)
+
+
+@pytest.mark.parametrize("name", ["x", "{}"])
+def test_equal_permissions_and_objects_are_grouped(name: str) -> None:
+    narrow = {Permission(verb="get", group="", resource="secrets", namespace=each, name=name.format(each)) for each in SPACES}
+    permissions = frozenset({*narrow, Permission(verb="get", group="", resource="secrets", namespace="wide", name="")})
+    grants = {Key("", "ServiceAccount", "copyhold-accounts", space): permissions for space in SPACES}
+    objects = [("create", key) for key in grants]
+    shown = [line.text for line in (*grant_lines("grant", grants), *object_lines(objects, "apply", 0))]
+    assert len(shown) == 7
+    assert "  grant     get on secrets in wide" in shown
+    assert sum("team-39" in line.text for line in grant_lines("grant", grants, verbose=True)) == 41
+
+
+def test_claims_of_a_namespace_are_in_every_format() -> None:
+    planned = report(target(Verb.REMOVE, "Namespace", at="/shop", claims=Claims("shop", ("orders",))))
+    others = [Claims("secret", unknown="you may not list them")]
+    shown = [line.text for line in lines([planned], (), others)]
+    assert shown[1:5] == [
+        "  remove    Namespace secret, by --delete",
+        "            with all its PersistentVolumeClaims, which are unknown: you may not list them",
+        f"  remove    Namespace shop, by {PARENT}",
+        "            with its PersistentVolumeClaim orders",
+    ]
+    assert shown[-1] == "1 to remove, 1 claim deleted with a namespace, unknown claims in 1 deleted namespace"
+    assert "\n".join(shown[1:5]) in comment([planned], (), others)
+    assert document([planned], (), others)["deletedNamespaces"] == [{"name": "secret", "claimsUnknown": "you may not list them"}]
+
+
+def test_offline_plan_says_first_that_it_reads_no_cluster() -> None:
+    group = {"targets": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x"}}]}
+    spec = {"scope": "AllNamespaces", "serviceAccount": {"name": "a"}, "resources": [group]}
+    file = json.dumps(
+        {"apiVersion": parent().kind.api_version, "kind": "GlobalTenantResource", "metadata": {"name": "a"}, "spec": spec}
+    )
+    plain, markdown, structured = (
+        CliRunner().invoke(main, ["plan", "-f-", "-o", form], file) for form in ("text", "markdown", "json")
+    )
+    first = plain.output.splitlines()[0]
+    assert "reads no cluster" in first
+    assert "--context" in first
+    assert first in markdown.stdout
+    assert "nothing to do" not in plain.output + markdown.output
+    assert json.loads(structured.stdout)["offline"]
 
 
 def test_unchanged_parent_has_one_line() -> None:

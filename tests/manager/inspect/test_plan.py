@@ -413,7 +413,8 @@ def test_text_has_one_line_per_target_its_fields_and_a_summary() -> None:
         "            .data.a is owned by field manager helm",
         f"  create    {key} (Forbidden): ConfigMap x: not allowed",
         f"  release   {key} (NotWanted)",
-        "            .data.b is released and returns to its default",
+        "            .data.b is removed, or returns to its default",
+        "            if the API server refuses the object without these fields, they keep this parent's values",
         "2 to apply, 1 to release, 1 in conflict, 1 failed, 1 unchanged, 1 render error",
     ]
 
