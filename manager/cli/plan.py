@@ -76,7 +76,7 @@ def plan(output: str, verbose: bool, names: tuple[str, ...], **given: Any) -> in
 
     \b
     Exit codes:
-      0  there is nothing to do
+      0  there are no changes
       1  an error in the files, a parent or an object; a conflict; data at risk; an incomplete plan; wrong usage
       2  there are changes
     """

@@ -196,6 +196,7 @@ class DryRun:
                 actor=actor_for(owner),
                 proof=proof_for(owner),
                 dry_run=True,
+                metadata=False,
                 sensitive=True,
             )
         except Invalid:

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from manager.cli.plan_output.groups import Entry, grouped
+from manager.cli.plan_output.groups import MIN_GROUP, Entry, grouped, shortened
 from manager.cli.plan_output.highlights import highlights
 from manager.cli.plan_output.targets import PlanLine, is_written, row, target_lines, when
 from manager.common.frontends import plain
@@ -53,9 +53,7 @@ def parent_lines(report: PlanReport, *, offline: bool, verbose: bool) -> Iterato
     yield PlanLine(plain(_title(report)), "bold")
     if report.problem is not None:
         yield row("blocked", f"{report.problem.reason}: {report.problem}", "bold red")
-    for failure in report.problems:
-        message = located(failure.source, str(failure.problem))
-        yield row("failed", f"{failure.subject}{message} ({failure.problem.reason})", "bold red")
+    yield from _failure_lines(report, verbose=verbose)
     for risk in report.risks:
         yield row("at risk", f"{risk.key} is deleted {cause(risk)}", "bold red")
     shown = (target for target in report.targets if target.count != "unchanged" or not is_settled(target))
@@ -68,6 +66,19 @@ def parent_lines(report: PlanReport, *, offline: bool, verbose: bool) -> Iterato
         yield row("note", note, "dim")
     for warning in report.warnings:
         yield row("warning", warning, "yellow")
+
+
+def _failure_lines(report: PlanReport, *, verbose: bool) -> Iterator[PlanLine]:
+    places: dict[str, list[str]] = {}  # by message
+    for failure in report.problems:
+        message = f"{located(failure.source, str(failure.problem))} ({failure.problem.reason})"
+        places.setdefault(message, []).append(failure.subject)
+    for message, subjects in places.items():
+        if verbose or len(subjects) < MIN_GROUP:
+            yield from (row("failed", f"{subject}{message}", "bold red") for subject in subjects)
+        else:
+            yield row("failed", f"{len(subjects)} times: {message}", "bold red")
+            yield row("", shortened([subject.removesuffix(": ") for subject in subjects]), "bold red")
 
 
 def _title(report: PlanReport) -> str:

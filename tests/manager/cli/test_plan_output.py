@@ -19,6 +19,7 @@ from manager.cli.plan_output.markdown import comment, failure_comment
 from manager.dryrun.preview import FieldChange, Preview
 from manager.inspect.plan_report import Claims, Omission, PlannedTarget, PlanReport, PlanState, Wait
 from manager.inspect.waits import while_cordoned
+from manager.reconcile.planning.plan_context import UnitProblem
 from policy.plan.decide import PRUNES, Decision, Verb
 from policy.rbac.permissions import Permission
 from tests.support.build import item, live, parent, record, want
@@ -153,6 +154,15 @@ def test_equal_targets_are_grouped_and_a_different_one_is_not() -> None:
         "41 to create",
     ]
     assert sum("team-39/x" in line.text for line in lines([planned], verbose=True)) == 2
+
+
+def test_equal_render_errors_are_grouped() -> None:
+    problems = tuple(UnitProblem(space, Invalid(Reason.INVALID, "wrong")) for space in SPACES[:4])
+    assert text(report(problems=problems))[1:] == [
+        "  failed    4 times: wrong (Invalid)",
+        "            team-00, team-01, team-02, team-03",
+        "4 render errors",
+    ]
 
 
 @pytest.mark.parametrize("place", ["{}/data", "a/{}"])

@@ -7,6 +7,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from manager.cli.commands import main
+from manager.cli.plan_output.text import OFFLINE
 from manager.render.text import documents
 
 pytestmark = pytest.mark.usefixtures("shared_workers")
@@ -87,7 +88,7 @@ def test_an_error_prints_no_manifest(text: str, says: str) -> None:
 )
 def test_a_plan_of_wrong_input_fails_in_every_format(text: str, says: str) -> None:
     result, structured = call(text, "plan"), call(text, "plan", "-o", "json")
-    assert (result.exit_code, result.stdout, says in result.stderr) == (1, "", True)
+    assert (result.exit_code, result.stdout, says in result.stderr) == (1, f"{OFFLINE}\n", True)
     printed = json.loads(structured.stdout)
     assert (structured.exit_code, printed["exitCode"], says in printed["errors"][0]["message"]) == (1, 1, True)
 
