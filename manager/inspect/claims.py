@@ -1,4 +1,4 @@
-"""Finds the PersistentVolumeClaims that Kubernetes deletes with a Namespace, whoever has created them."""
+"""Finds the PersistentVolumeClaims that Kubernetes deletes with a Namespace, including unmanaged ones."""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
