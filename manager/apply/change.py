@@ -142,7 +142,8 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     planner = replace(planner, preview=PendingDryRun(session.cluster, planner, files, pending))
     before = UserView(session.planner_for(parents).reader, pending=pending)
     planner = replace(planner, given=GivenObjects([write.key for write in changed], before))
-    change = Change(parents, objects, roles, await forecast(planner, parents), planner, list(_kept_key_warnings(planned)))
+    shown = await forecast(planner, parents, session.planner_for(parents))
+    change = Change(parents, objects, roles, shown, planner, list(_kept_key_warnings(planned)))
     _check_specs(change)
     check_order(change.forecast, changed)
     in_teams = {write.key for write in roles.writes if is_elsewhere(write.key)}  # their failure stops nothing
