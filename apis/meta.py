@@ -51,6 +51,7 @@ FAIL_SAFE_PREFIX = "copyhold-fail-safe-"  # with the UID of a permit, the name o
 FINALIZER = f"{GROUP}/cleanup"
 TENANT_LABEL = f"{GROUP}/tenant"
 CONFIRM_PRUNE = f"{GROUP}/confirm-prune"
+REQUEST_RECONCILE = f"{GROUP}/reconcile-requested-at"
 RESUME_ROLLOUT = f"{GROUP}/resume-rollout"
 PAUSE_ROLLOUT = f"{GROUP}/pause-rollout"
 PROMOTE_ROLLOUT = f"{GROUP}/promote-rollout"

@@ -243,6 +243,9 @@ class ResourceStatus(Status):
     """The removals of the last hour. They count against the delete budget, which blocks unexpectedly large removals."""
     expired_confirmation: str | None = None
     """The value of the annotation `copyhold.dev/confirm-prune` that has been used. It cannot confirm further removals."""
+    last_handled_reconcile_at: str | None = None
+    """The value of the annotation `copyhold.dev/reconcile-requested-at` for which a reconcile is complete, or the digest of a
+    value with over 128 characters. Empty before the first request. Permits do not have it."""
     applied_spec: str | None = None
     """A digest of the spec, if it has been Ready. A cordoned resource is Ready only with this spec."""
     orphan_groups: str | None = None

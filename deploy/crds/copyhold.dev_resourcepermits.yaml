@@ -482,6 +482,10 @@ spec:
                 description: The value of the annotation `copyhold.dev/confirm-prune` that has been used. It cannot confirm
                   further removals.
                 type: string
+              lastHandledReconcileAt:
+                description: The value of the annotation `copyhold.dev/reconcile-requested-at` for which a reconcile is complete,
+                  or the digest of a value with over 128 characters. Empty before the first request. Permits do not have it.
+                type: string
               appliedSpec:
                 description: A digest of the spec, if it has been Ready. A cordoned resource is Ready only with this spec.
                 type: string

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from manager.cli.apply.commands import apply, copy, delete
+from manager.cli.apply.commands import apply, copy, delete, reconcile
 from manager.cli.common import (
     FILE,
     Commands,
@@ -372,6 +372,7 @@ for command in (
     permit,
     plan,
     rbac,
+    reconcile,
     release,
     render,
     rollout,

@@ -1,10 +1,11 @@
 """Reads namespaces and Tenants from the API server, because their watches may lag behind that of a parent."""
 
+import asyncio
 from collections.abc import Callable, Mapping, Set
 
 from apis.copyhold.tenant import KIND as TENANT
-from apis.meta import Manifest
-from apis.problems import Gone
+from apis.meta import Manifest, older
+from apis.problems import Gone, Unavailable
 from manager.common.pacing import gathered
 from manager.controller.cache import Cache
 from manager.controller.handlers import cached_namespace, relevant_fields, resource_of, without_managed_fields
@@ -15,6 +16,9 @@ from policy.tenancy import Tenancy, TenantSource
 
 FEW = 4
 """Up to this number of objects are read by name. A list grows with the cluster."""
+
+PAUSES = (0.0, 0.02, 0.05, 0.1, 0.25, 0.5)
+"""Seconds to wait before each check of whether the watches have delivered a list."""
 
 Found = dict[str, Manifest | None]
 
@@ -27,8 +31,7 @@ async def current_tenancy(reader: ClusterReader, cache: Cache, names: Set[str] |
     owner = cache.tenancy.owner
     owners = None if all_tenants or has_moved or names is None else {owner[name] for name in owner.keys() & names}
     of_capsule = cache.tenant_source is TenantSource.CAPSULE
-    resource = CAPSULE_TENANTS if of_capsule else resource_of(TENANT)
-    tenants = {} if cache.tenants_unknown else await _read(reader, resource, owners, cache.tenants, without_managed_fields)
+    tenants = await _read_tenants(reader, cache, owners)
     if not has_moved and not _differs(cache.tenants, tenants, _version if of_capsule else relevant_fields):
         return cache.tenancy
 
@@ -40,6 +43,38 @@ async def current_tenancy(reader: ClusterReader, cache: Cache, names: Set[str] |
         reserved_patterns=cache.reserved_patterns,
     )
     return corrected.tenancy
+
+
+async def await_tenancy(reader: ClusterReader, cache: Cache) -> None:
+    """Return when the cache has all changes from before this call. Raises Unavailable, and the problems of reading.
+
+    The lists are read once, so that a namespace that keeps changing delays nothing.
+    """
+    namespaces = await _read(reader, NAMESPACES, None, cache.namespaces, cached_namespace)
+    namespaces = _undelivered(namespaces, cache.namespaces)
+    tenants = await _read_tenants(reader, cache, None)
+    for pause in PAUSES:
+        await asyncio.sleep(pause)
+        namespaces = _undelivered(namespaces, cache.namespaces)
+        tenants = _undelivered(tenants, cache.tenants)
+        if not namespaces and not tenants:
+            return
+    name = f"Namespace {min(namespaces)}" if namespaces else f"Tenant {min(tenants)}"
+    raise Unavailable(f"the controller has not received the latest version of {name} yet, and retries")
+
+
+def _undelivered(found: Found, cached: Mapping[str, Manifest]) -> Found:
+    def is_delivered(live: Manifest | None, known: Manifest | None) -> bool:
+        if live is None or known is None:
+            return live is known
+        return not older(known["metadata"]["resourceVersion"], live["metadata"]["resourceVersion"])
+
+    return {name: live for name, live in found.items() if not is_delivered(live, cached.get(name))}
+
+
+async def _read_tenants(reader: ClusterReader, cache: Cache, names: Set[str] | None) -> Found:
+    resource = CAPSULE_TENANTS if cache.tenant_source is TenantSource.CAPSULE else resource_of(TENANT)
+    return {} if cache.tenants_unknown else await _read(reader, resource, names, cache.tenants, without_managed_fields)
 
 
 async def _read(

@@ -10,7 +10,7 @@ from apis.reasons import Reason
 from apis.values import value_class
 from manager.common.plan_memory import PlanMemory
 from manager.common.source_budget import SourceBudget
-from manager.controller.current_tenancy import current_tenancy
+from manager.controller.current_tenancy import await_tenancy, current_tenancy
 from manager.controller.informers import Informers
 from manager.controller.inventories import Inventories
 from manager.controller.target_limit import TargetLimit
@@ -70,6 +70,7 @@ class ReplicaScheduler:
             records_of=others.of,
             check_create=partial(check_creation, self.cluster),
             refresh=self._refresh,
+            await_tenancy=partial(await_tenancy, self.cluster, cache),
             limit=self.limit.apply,
             keeps_roles=cache.has_deleted_binding,
             deleted_roles=cache.deleted_roles,

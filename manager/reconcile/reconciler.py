@@ -19,6 +19,7 @@ from manager.reconcile.pruning.outlook import look_ahead, prune_people, report_c
 from manager.reconcile.pruning.prune import poll_removals, prune, record_choices, remaining_bindings
 from manager.reconcile.pruning.revocation import revoke
 from manager.reconcile.reporting.report import save_status
+from manager.reconcile.requests import accept_request
 from manager.reconcile.rollouts.waves import Waves
 from manager.reconcile.selection import requested_units
 from manager.reconcile.state import WHOLE, ParentState
@@ -58,7 +59,9 @@ async def reconcile(
     """
     interruption = Interruption(ctx.scheduler, state)
     async with revoking_if_slow(ctx, state, interruption) as revoked:
-        result = await _reconcile(ctx, state, units, hooks, interruption)
+        postponed = await accept_request(ctx, state)
+        result = await _reconcile(ctx, state, None if state.request.running else units, hooks, interruption)
+    result.merge(postponed)
     result.merge(revoked)
     return result
 
@@ -71,10 +74,12 @@ async def _reconcile(ctx: ReconcileContext, state: ParentState, units: Units, ho
         await record_choices(ctx, state)
 
     if parent.deleting:
+        state.note_answered()
         return await finalize(ctx, state, hooks, partial(save_status, ctx, state, hooks))
     if parent.cordoned:
         state.note_completed()
         result = await report_cordoned_access(ctx, state)
+        state.note_answered()
         await save_status(ctx, state, hooks, cordoned=True)
         return result
     return await _run_steps(ctx, state, hooks, waves, units, interruption)
@@ -127,6 +132,8 @@ async def _report_completed(ctx: ReconcileContext, state: ParentState, hooks: Ho
     result.merge(poll_removals(ctx, state))
 
     unfinished = bool(state.retries.unwanted) or result.after.get(WHOLE) == 0.0
+    if result.after.get(WHOLE) != 0.0:
+        state.note_answered()
     result.merge(await waves.report(partial(save_status, ctx, state, hooks, working=unfinished)))
     state.note_covered()
     state.note_completed()
@@ -186,5 +193,6 @@ async def _report_blocked(
     state.note_revocations(waiting)
     result.merge((outlook.waves or Waves(ctx, state)).pace_access())
     state.note_completed()
+    state.note_answered()
     await save()
     return result

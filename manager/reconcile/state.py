@@ -54,6 +54,15 @@ class RolloutState:
     survey: Survey
 
 
+@dataclass(slots=True)
+class RequestState:
+    """The tokens of the requests to reconcile."""
+
+    running: str = ""  # the running reconcile answers it
+    completed: str = ""  # the next final status repeats it
+    failures: int = 0  # consecutive attempts to confirm the cache
+
+
 class InFlight(set[Key]):
     """The targets that are being written. Their watch events are ignored until the response arrives."""
 
@@ -91,6 +100,7 @@ class ParentState:
     revocations: Mapping[Key, Revocation] = field(default_factory=dict)  # the withdrawn access that remains
     access_waves: AccessWaves | None = None  # while a dependency blocks a rollout
     orphans: list[str] = field(default_factory=list)  # `status.orphans`
+    request: RequestState = field(default_factory=RequestState)
 
     def __post_init__(self) -> None:
         self.records = indexed(self.records)
@@ -152,6 +162,10 @@ class ParentState:
     def note_completed(self) -> None:
         """The reconcile has reached its report."""
         self.was_interrupted = False
+
+    def note_answered(self) -> None:
+        """The reconcile has done all that a request can ask for."""
+        self.request.completed = self.request.running or self.request.completed
 
     def note_orphans(self, unmatched: Mapping[Key, str], groups: str) -> None:
         """The records were matched to the groups with Orphan, whose digest is `groups`."""

@@ -5,7 +5,7 @@ from dataclasses import field
 from typing import Any
 
 from apis.intent import Group, OnMissingKey, WriteOptions
-from apis.meta import Manifest
+from apis.meta import REQUEST_RECONCILE, Manifest
 from apis.values import value_class
 from manager.render.output import RenderedText
 from policy.copies import copy_of as copy_of
@@ -128,7 +128,7 @@ class Documents(list[Document]):
 
 
 def visible(manifest: Manifest, *, status: bool = False) -> Manifest:
-    """Return the object as templates see it, without managedFields, resourceVersion and, by default, status.
+    """Return the object as templates see it, without managedFields, resourceVersion, a reconcile request and by default status.
 
     These fields change often, and must not cause a new render.
     """
@@ -136,4 +136,9 @@ def visible(manifest: Manifest, *, status: bool = False) -> Manifest:
     seen = {key: value for key, value in manifest.items() if status or key != "status"}
     if isinstance(metadata, dict):
         seen["metadata"] = {key: value for key, value in metadata.items() if key not in ("managedFields", "resourceVersion")}
+        annotations = metadata.get("annotations")
+        if isinstance(annotations, dict) and REQUEST_RECONCILE in annotations:
+            del seen["metadata"]["annotations"]
+            if others := {key: value for key, value in annotations.items() if key != REQUEST_RECONCILE}:
+                seen["metadata"]["annotations"] = others
     return seen

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from apis.kind import Parent
 from apis.reasons import Reason
+from policy.agenda.requests import HANDLED, gets_answers, handled_token, requested_token
 from policy.kube.conditions import ready_of
 from policy.rollout.messages import user_step
 from policy.rollout.progress import Phase, Progress
@@ -49,9 +50,11 @@ def outcome_of(parent: Parent) -> Outcome:
     conditions = {each["type"]: each.get("message", "") for each in parent.status["conditions"] if each["status"] == "True"}
     if blocked := conditions.get(Reason.PRUNE_BLOCKED):
         return Outcome(State.NEEDS_USER, message if blocked in message else f"{message}; {blocked}", needs_confirmation=True)
-    if ready["status"] == "True":
-        return Outcome(State.WORKING) if parent.deleting else Outcome(State.READY, message)
     progress = Progress.of(parent.status)
+    if ready["status"] == "True":
+        has_newer_sources = has_rollout and progress.backlog.superseded
+        cordon = "; it is cordoned, so nothing is applied or pruned" if parent.cordoned else ""
+        return Outcome(State.WORKING) if parent.deleting or has_newer_sources else Outcome(State.READY, message + cordon)
     if reason == Reason.CORDONED or (has_rollout and user_step(progress, parent)):
         return Outcome(State.NEEDS_USER, message)
     if reason == Reason.DEPENDENCY_NOT_READY:
@@ -60,3 +63,30 @@ def outcome_of(parent: Parent) -> Outcome:
     if ready["status"] == "Unknown" or is_tolerated or reason in (Reason.UNAVAILABLE, Reason.DELETING, Reason.PROGRESSING):
         return Outcome(State.WORKING, message)
     return Outcome(State.FAILED, message)
+
+
+class Request(NamedTuple):
+    """A request to reconcile. `earlier` is the token that the status had when it was sent."""
+
+    token: str = ""
+    earlier: str = ""
+
+    def is_answered(self, live: Parent) -> bool:
+        """Whether the status repeats this token, or a later one with which another client has replaced it."""
+        handled = handled_token(live)
+        return bool(self.token) and handled != self.earlier and handled in (self.token, requested_token(live))
+
+    def is_due(self, live: Parent) -> bool:
+        """Whether the annotation must be written: for the first time, or because another client has undone it."""
+        is_missing = not self.token or requested_token(live) in ("", self.earlier)
+        return gets_answers(live) and is_missing and not self.is_answered(live)
+
+    def outcome(self, live: Parent) -> Outcome:
+        """The outcome of the parent. Before the answer, the status can only report progress."""
+        outcome = outcome_of(live)
+        return outcome if self.is_answered(live) or outcome.state is State.WORKING else Outcome(State.UNOBSERVED)
+
+
+def may_affect_others(before: Parent, after: Parent) -> bool:
+    """Whether a parent may have changed a target that another one reads, or the readiness on which another one depends."""
+    return before.status | {HANDLED: ""} != after.status | {HANDLED: ""}

@@ -31,6 +31,7 @@ def test_status_has_the_service_account_tenants_size_and_one_item_per_target(sta
     assert status == {
         "observedGeneration": 1,
         "stalledAtUpgrade": False,
+        "lastHandledReconcileAt": "",
         "selectedTenants": [solar, wind],
         "serviceAccount": {"name": "runner", "namespace": stage.home},
         "size": 1,

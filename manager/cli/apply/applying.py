@@ -8,7 +8,7 @@ from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import KEPT
 from manager.apply.change import Change, plan_change, write_change
-from manager.apply.following import follow
+from manager.apply.following import reconcile
 from manager.apply.roles import final_roles, narrow, needed_roles, wanted_roles
 from manager.apply.session import Session
 from manager.cli.apply.inputs import opened, read_files, repeatable
@@ -52,7 +52,7 @@ async def apply_objects(session: Session, found: Sequence[Found], options: Optio
         warnings: list[str] = []
         parents = await write_change(session, change, warnings)
         warn(warnings)
-        outcomes = await follow(session, parents, options.timeout, show_outcome, _repaired(change))
+        outcomes = await reconcile(session, parents, options.timeout, show_outcome, _repaired(change))
     failed = (parent for parent, outcome in zip(parents, outcomes, strict=True) if outcome.state is State.FAILED)
     lacking = [parent for parent in failed if await _lacks_roles(session, change, parent, options)]
     for parent in lacking:

@@ -1,4 +1,4 @@
-"""The arguments and help texts of `copyhold apply`, `copy` and `delete`."""
+"""The arguments and help texts of `copyhold apply`, `copy`, `delete` and `reconcile`."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from manager.cli.apply.options import Options, files_option, scope_option, shared_options
-from manager.cli.common import account, failing_plainly, in_loop
+from manager.cli.common import account, context_option, failing_plainly, in_loop, kubeconfig_option, timeout_option
 
 if TYPE_CHECKING:
     from apis.intent import Identity
@@ -75,6 +75,38 @@ def delete(names: tuple[str, ...], paths: tuple[str, ...], **given: Any) -> int:
     if bool(names) == bool(paths):
         raise click.UsageError("name either a parent, as in `copyhold delete gtr/baseline`, or a file with -f")
     return in_loop(delete_parents(names, paths, Options(**given)))
+
+
+@click.command()
+@click.argument("name", metavar="KIND/NAME")
+@click.option(
+    "-n", "--namespace", default="", metavar="NAME", help="The namespace of a TenantResource. Default: that of the context."
+)
+@timeout_option(300, "How long to wait for the controller.")
+@kubeconfig_option
+@context_option
+@failing_plainly
+def reconcile(name: str, **given: Any) -> int:
+    """Reconcile a TenantResource or GlobalTenantResource now, and wait for the result.
+
+    The controller reads the current sources, namespaces and Tenants, and retries what has failed. It rewrites no unchanged
+    object, and does not promote or resume a rollout. You need the permissions to get and to patch the resource.
+
+    \b
+    Examples:
+      copyhold reconcile gtr/baseline
+      copyhold reconcile tr/settings -n shop
+
+    \b
+    Exit codes:
+      0  the resource is Ready, or its deletion is complete
+      1  an error, a failed resource, or a timeout
+      2  wrong usage
+      3  the resource waits for a user, for example because it is cordoned
+    """
+    from manager.cli.apply.reconciling import reconcile_parent
+
+    return in_loop(reconcile_parent(name, Options(yes=True, dry_run=False, skip_rbac=True, force=False, **given)))
 
 
 def _split(_context: click.Context, _param: click.Parameter, values: tuple[str, ...]) -> tuple[str, ...]:

@@ -83,6 +83,7 @@ class PlanContext:
     records_of: Callable[[Parent], Awaitable[Mapping[Key, Record]]] | None = None  # the inventory of another parent
     check_create: Callable[..., Awaitable[None]] | None = None  # `Cluster.check_create`, if there is a server
     refresh: Refresh | None = None  # None if `tenancy` is not from a cache
+    await_tenancy: Callable[[], Awaitable[None]] | None = None  # waits until that cache is current, or raises a Problem
     confirms_data: bool = False  # the flag --confirm-data-deletion
     budget: SourceBudget = field(default_factory=SourceBudget)
     keeps_roles: Callable[[Parent], bool] = lambda _parent: False  # its generated roles are deleted, and wait for it

@@ -3,12 +3,13 @@
 import structlog
 
 from apis.kind import Parent
-from apis.problems import Problem
+from apis.problems import Problem, Unavailable
 from apis.reasons import Reason
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.reporting.status import summary_field
 from manager.reconcile.state import ParentState
 from manager.reconcile.storage.inventory import Inventory
+from policy.agenda.requests import HANDLED, gets_answers, handled_token, requested_token
 from policy.kube.conditions import not_ready, unsaved
 from policy.kube.timestamps import format_time
 from policy.plan.upgrade import is_of_first_release
@@ -40,6 +41,8 @@ async def report_halt(ctx: ReconcileContext, parent: Parent, state: ParentState 
             fields |= summary_field(parent, message)
         if observes:
             fields["observedGeneration"] = parent.generation
+        if gets_answers(parent) and not isinstance(problem, Unavailable):  # the failure is the answer
+            fields[HANDLED] = requested_token(parent) or handled_token(parent)
         await inventory.amend(fields)
     except Problem as failure:
         log.warning("Ready condition not written", parent=str(parent), reason=str(failure.reason), message=str(failure))

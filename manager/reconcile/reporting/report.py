@@ -59,6 +59,7 @@ async def save_status(
         spaces=ctx.scheduler.plan_context(state.parent).tenancy.namespaces,
         orphan_groups=last.orphan_groups,
         orphans=tuple(state.orphans),
+        answered=state.request.completed,
         rollout=progress_of(state),
         rollout_hints=state.rollout.survey.fleet.hints if state.rollout else (),
     )

@@ -13,6 +13,7 @@ from apis.record import MESSAGE_LIMIT, SHARED, Record
 from apis.values import value_class
 from manager.reconcile.planning.plan_context import UnitProblem
 from manager.reconcile.rendering.rendered import RenderedInstance
+from policy.agenda.requests import HANDLED, handled_token, takes_requests
 from policy.health.rules import is_awaited
 from policy.kube.conditions import condition as told_so
 from policy.kube.conditions import cut, ready_of
@@ -75,6 +76,7 @@ class StatusInput:
     rollout_hints: tuple[str, ...] = ()
     orphan_groups: str = ""
     orphans: tuple[str, ...] = ()
+    answered: str = ""  # the token of the last request whose reconcile is complete
 
     def rollout_in(self, phase: Phase) -> Progress | None:
         """The rollout, if it is in this phase."""
@@ -108,6 +110,9 @@ def report(status_input: StatusInput) -> Manifest:
     status["appliedSpec"] = _spec_digest(status_input.parent) if applied else earlier  # earlier releases do not write it
     if status_input.parent.traits.has_groups and status_input.parent.traits.in_controller:
         status["stalledAtUpgrade"] = stalled_at_upgrade(status_input.parent)
+    if takes_requests(status_input.parent):
+        answered = "" if status_input.working else status_input.answered
+        status[HANDLED] = answered or handled_token(status_input.parent)
 
     optional = {
         "expiredConfirmation": _expired_confirmation(status_input),

@@ -7,13 +7,14 @@ from unittest.mock import patch
 import pytest
 import yaml
 
-from apis.meta import TENANT_LABEL
+from apis.meta import REQUEST_RECONCILE, TENANT_LABEL
 from apis.problems import Unavailable
 from manager.apply import checks, writes
 from tests.scenario.apply.user import User, generated, parent_of, permitted
 from tests.scenario.test_plan_order import labelled, selecting
 from tests.support.api import eventually, ref
 from tests.support.kubectl import Kubectl
+from tests.support.lagging_watches import LaggingWatches
 from tests.support.rbac import in_force
 from tests.support.stage import RBAC, VERSION, config_map
 from tests.support.user_plans import CLAIM, kubeconfig_of, viewer
@@ -315,3 +316,58 @@ def test_a_template_whose_permits_leave_no_record_gets_a_warning(stage, admin):
     for default in ("", "90d"):
         with patch("manager.cli.controller_settings.controller_settings", return_value={"permit_keep_for": default}):
             assert ("set spec.keepFor" in admin.run("apply --dry-run", template)) == (not default)
+
+
+def reading(stage, space, source, target, word="app"):
+    """A parent whose target needs the key `v` of a ConfigMap."""
+    query = {"index": "found", "apiVersion": "v1", "kind": "ConfigMap", "name": source, "optional": False}
+    parent = parent_of(stage, space, config_map(target, {"v": "x{{ found[0].data.v }}"}))
+    parent["spec"]["resources"][0]["context"] = {"resources": [query]}
+    return parent | {"metadata": {"name": stage.name(word)}}
+
+
+def without_source_watches(stage):
+    stage.wrapped_manager(lambda inner: LaggingWatches(inner, lambda resource, _: resource.kind == "ConfigMap"))
+
+
+@pytest.mark.essential
+def test_a_changed_source_decides_the_result(stage, admin, impatient):
+    space = stage.namespace("team")
+    without_source_watches(stage)
+    parent = reading(stage, space, "source", "a")
+    admin.run("apply --yes", parent, config_map("source", {"v": "1"}, space))
+    with impatient:
+        assert "is Ready" not in admin.run("apply --yes", parent, config_map("source", {"w": "1"}, space), code=1)
+
+    stage.api.merge_patch(config_map("source", None, space), {"data": {"v": "2"}})
+    assert "is Ready" in admin.run(f"reconcile gtr/{stage.name('app')}").splitlines()[-1]
+    assert stage.read(config_map("a", None, space))["data"] == {"v": "x2"}
+    metadata = stage.read(parent)["metadata"]
+    assert metadata["generation"] == 1
+    assert [each["operation"] for each in metadata["managedFields"] if REQUEST_RECONCILE in str(each)] == ["Update"]
+
+
+def test_a_parent_that_reads_the_target_of_another_is_reported_after_it(stage, admin, impatient):
+    space = stage.namespace("team")
+    without_source_watches(stage)
+    parents = reading(stage, space, "a", "b", "second"), reading(stage, space, "source", "a", "first")
+    for value in "12":
+        admin.run("apply --yes", *parents, config_map("source", {"v": value}, space))
+        assert stage.read(config_map("b", None, space))["data"] == {"v": f"xx{value}"}
+
+
+def test_an_older_controller_gets_no_request(stage, admin):
+    stage.manager()
+    parent = parent_of(stage, stage.namespace("team"), A)
+    with patch("manager.reconcile.reporting.status.takes_requests", return_value=False):
+        admin.run("apply --yes", parent)
+        assert "upgrade the CRDs" in admin.run(f"reconcile gtr/{stage.name('app')}", code=1)
+    assert REQUEST_RECONCILE not in str(stage.read(parent))
+
+
+def test_reconcile_names_what_it_cannot_reconcile(stage, admin):
+    stage.manager()
+    stage.ready(stage.create(parent_of(stage, stage.namespace("team"), A, cordoned=True)), "False")
+    assert "spec.cordoned" in admin.run(f"reconcile gtr/{stage.name('app')}", code=3)
+    assert "does not exist" in admin.run("reconcile gtr/missing", code=1)
+    assert "takes no request" in admin.run("reconcile globalresourcepermittemplate/a", code=1)

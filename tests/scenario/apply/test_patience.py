@@ -1,10 +1,17 @@
-"""`apply` reports a failure only after its message has stopped changing."""
+"""When a command stops waiting: after the answer to its request, or else after a delay."""
 
+from copy import deepcopy
+from math import inf
 from types import SimpleNamespace
+from unittest.mock import AsyncMock, call
+
+import pytest
 
 from apis.copyhold.globaltenantresource import KIND
 from apis.kind import Parent
-from manager.apply import following
+from apis.meta import REQUEST_RECONCILE, Key
+from manager.apply import following, ordering, requesting
+from policy.agenda.requests import HANDLED
 from policy.apply.progress import Outcome, State
 
 
@@ -23,3 +30,38 @@ async def test_a_failure_that_still_changes_is_followed(monkeypatch):
 
     outcomes = await following.follow(SimpleNamespace(read=read), [failed("")], 60, print)
     assert outcomes == [Outcome(State.FAILED, "1 failed")]
+
+
+def answering(monkeypatch, *messages):
+    """A session whose failed parent answers each request with the next message."""
+    live = failed("old").object
+    live["status"][HANDLED] = ""
+    answers = iter(messages)
+
+    async def annotate(_cluster, _parent, annotations, _manager):
+        live["metadata"]["annotations"] = annotations
+        live["status"] = failed(next(answers)).status | {HANDLED: annotations[REQUEST_RECONCILE]}
+
+    async def read(_parent):
+        return Parent(KIND, deepcopy(live))
+
+    monkeypatch.setattr(requesting, "annotate", annotate)
+    monkeypatch.setattr(following, "FIRST_DELAY", 0)
+    return SimpleNamespace(read=read, cluster=None)
+
+
+async def test_a_predicted_failure_ends_the_wait_with_its_answer(monkeypatch):
+    monkeypatch.setattr(following, "PATIENCE", inf)
+    outcomes = await following.reconcile(answering(monkeypatch, "new"), [failed("")], inf, print)
+    assert outcomes == [Outcome(State.FAILED, "new")]
+
+
+@pytest.mark.parametrize("earlier", [[], [failed("")]], ids=["tenant", "parent"])
+@pytest.mark.parametrize("answers", [True, False], ids=["current", "older"])
+async def test_only_an_older_controller_needs_a_delay_between_two_writes(monkeypatch, earlier, answers):
+    session = answering(monkeypatch, "new") if answers else SimpleNamespace(read=AsyncMock(return_value=failed("")))
+    sleep = AsyncMock()
+    monkeypatch.setattr(ordering, "asyncio", SimpleNamespace(sleep=sleep))
+    monkeypatch.setattr(ordering, "WATCH_DELAY", inf)
+    await ordering.await_controller(session, earlier, Key(KIND.group, KIND.kind, "", "b"))
+    assert (call(inf) in sleep.await_args_list) == (not answers)

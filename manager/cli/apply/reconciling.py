@@ -1,0 +1,40 @@
+"""The steps of `copyhold reconcile`: check the parent, send the request, and report the answer."""
+
+from apis.kind import Parent
+from apis.problems import Blocked, Gone, Invalid
+from apis.reasons import Reason
+from manager.apply.following import reconcile
+from manager.cli.apply.deleting import _named as named_parent
+from manager.cli.apply.inputs import opened
+from manager.cli.apply.options import Options
+from manager.cli.apply.output import exit_code, say_next_step, show_outcome
+from policy.agenda.requests import gets_answers, takes_requests
+from policy.apply.progress import Outcome, State
+
+
+async def reconcile_parent(name: str, options: Options) -> int:
+    """Request a reconcile of the named parent, and return the exit code."""
+    async with opened(options) as session:
+        named = await named_parent(session, name, options)
+        if not takes_requests(named):
+            raise Invalid(Reason.INVALID, f"{named} takes no request to reconcile: name a TenantResource or GlobalTenantResource")
+        parent = await session.read(named)
+        if parent is None:
+            raise Gone(f"{named} does not exist: check the name with `kubectl get {named.kind.crd_name} -A`")
+        _check_controller(parent)
+
+        if parent.cordoned and not parent.deleting:
+            outcome = Outcome(State.NEEDS_USER, "it is cordoned, so nothing is applied or pruned: set spec.cordoned: false")
+        else:
+            (outcome,) = await reconcile(session, [parent], options.timeout, show_outcome)
+        goal = State.DELETED if parent.deleting else State.READY
+        show_outcome(parent, outcome)
+        if outcome.state not in (goal, State.DELETED):
+            say_next_step(parent, outcome, session.planner.accounts.manager_namespace, must_repeat=False)
+        return exit_code([outcome], goal)
+
+
+def _check_controller(parent: Parent) -> None:
+    if parent.status and not gets_answers(parent):
+        fault = f"{parent} has the status of a release that answers no request to reconcile"
+        raise Blocked(Reason.WAITING, f"{fault}: upgrade the CRDs and the controller")

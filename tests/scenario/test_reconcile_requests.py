@@ -1,0 +1,80 @@
+"""The request to reconcile, and the token that answers it."""
+
+import pytest
+
+from apis.meta import REQUEST_RECONCILE
+from manager.controller import current_tenancy
+from policy.agenda.requests import HANDLED
+from tests.support.api import eventually, ref
+from tests.support.edits import MISSING, OLD, Edits
+from tests.support.lagging_watches import LaggingWatches
+from tests.support.stage import VERSION, config_map, group
+
+
+def send(stage, parent, token):
+    stage.api.merge_patch(parent, {"metadata": {"annotations": {REQUEST_RECONCILE: token}}}).expect(200)
+
+
+def answer(stage, parent, token):
+    """The Ready condition of the status that repeats the token."""
+    send(stage, parent, token)
+    return stage.becomes(parent, lambda live: live["status"][HANDLED] == token)["status"]["conditions"][0]
+
+
+@pytest.mark.essential
+def test_a_request_reads_current_sources_and_rewrites_nothing_else(stage):
+    it = Edits(stage, lambda inner: LaggingWatches(inner, lambda resource, _: resource.kind == "Secret"))
+    source = stage.create(ref("v1", "Secret", "missing", it.space))
+    shown = config_map("shown", {"parent": "x{{ parent.metadata | tojson }}"})
+    parent = it.parent("a", group(shown, context=MISSING), rollout={})
+    it.manager.idle()
+    before, target = stage.read(parent), stage.read(it.at(shown))
+    assert before["status"][HANDLED] == ""
+
+    assert answer(stage, parent, "ü\n{{ 1 }}")["status"] == "True"
+    assert stage.read(parent)["status"] | {HANDLED: ""} == before["status"]
+    assert stage.read(target) == target
+    stage.api.delete(source)
+    assert "does not exist" in answer(stage, parent, "2")["message"]
+
+
+@pytest.mark.parametrize("kind", ["Namespace", "Tenant"])
+def test_a_request_waits_for_a_lagging_watch(stage, monkeypatch, kind):
+    monkeypatch.setattr(current_tenancy, "PAUSES", (0.0,))
+    lagging = set()
+    it = Edits(stage, lambda inner: LaggingWatches(inner, lambda resource, _: resource.kind in lagging))
+    changed = ref("v1", kind, it.space) if kind == "Namespace" else ref(VERSION, kind, it.tenant)
+    target = config_map("a", {"v": "x{{ " + kind.lower() + ".metadata.labels.get('v', '') }}"})
+    parent = it.parent("a", group(target))
+    it.manager.idle()
+
+    lagging.add(kind)
+    stage.api.merge_patch(changed, {"metadata": {"labels": {"v": "1"}}}).expect(200)
+    send(stage, parent, "1")
+    eventually(lambda: it.manager.controller.states[parent["metadata"]["uid"]].request.failures)
+    it.manager.idle()
+    assert stage.read(parent)["status"][HANDLED] == ""
+
+    lagging.clear()
+    stage.api.merge_patch(changed, {"metadata": {"labels": {"v": "2"}}}).expect(200)
+    stage.becomes(parent, lambda live: live["status"][HANDLED] == "1")
+    assert stage.read(it.at(target))["data"] == {"v": "x2"}
+
+
+@pytest.mark.parametrize("spec", [{"cordoned": True}, {"dependsOn": [{"name": "missing"}]}], ids=["cordoned", "dependent"])
+def test_a_parent_that_applies_nothing_answers(stage, spec):
+    parent = Edits(stage).parent("a", group(OLD), ready="False", **spec)
+    assert answer(stage, parent, "1")["status"] == "False"
+
+
+def test_a_request_outlasts_a_restart_and_an_answer_outlasts_its_annotation(stage):
+    stage.use_generated_roles()
+    stage.namespace("space", stage.tenant())
+    parent = stage.global_resource("a", group(OLD))
+    send(stage, parent, "1")
+    with stage.stopped_manager():
+        stage.becomes(parent, lambda live: live.get("status", {}).get(HANDLED) == "1")
+    send(stage, parent, None)
+    before = stage.read(parent)
+    stage.manager().idle()
+    assert stage.read(parent) == before
