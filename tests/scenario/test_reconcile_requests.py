@@ -78,3 +78,12 @@ def test_a_request_outlasts_a_restart_and_an_answer_outlasts_its_annotation(stag
     before = stage.read(parent)
     stage.manager().idle()
     assert stage.read(parent) == before
+
+
+def test_a_deleted_parent_answers_while_it_waits(stage):
+    it = Edits(stage)
+    parent = it.parent("a", group(OLD))
+    stage.api.merge_patch(it.at(OLD), {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
+    stage.api.delete(parent)
+    assert answer(stage, parent, "1")["reason"] == "Deleting"
+    stage.api.merge_patch(it.at(OLD), {"metadata": {"finalizers": None}}).expect(200)

@@ -353,6 +353,7 @@ def test_report_has_none_of_the_inventory_fields() -> None:
         "summary",
         "appliedSpec",
         "stalledAtUpgrade",
+        "lastHandledReconcileAt",
     }
 
 

@@ -141,6 +141,7 @@ def test_a_tenant_needs_only_the_role_admin_in_its_namespaces(stage, admin, tmp_
     }
     assert "a second plan follows" in alice.run(f"apply --yes -n {home}", parent)
     stage.read(config_map("a", None, other))
+    assert "is Ready" in alice.run(f"reconcile tr/{stage.name('app')} -n {home}")
     assert "2 to remove" in alice.run(f"delete tr/{stage.name('app')} --yes -n {home}")
     assert generated(stage) == []
 
@@ -321,7 +322,7 @@ def test_a_template_whose_permits_leave_no_record_gets_a_warning(stage, admin):
 def reading(stage, space, source, target, word="app"):
     """A parent whose target needs the key `v` of a ConfigMap."""
     query = {"index": "found", "apiVersion": "v1", "kind": "ConfigMap", "name": source, "optional": False}
-    parent = parent_of(stage, space, config_map(target, {"v": "x{{ found[0].data.v }}"}))
+    parent = parent_of(stage, space, config_map(target, {"v": "x{{ context.found[0].data.v }}"}))
     parent["spec"]["resources"][0]["context"] = {"resources": [query]}
     return parent | {"metadata": {"name": stage.name(word)}}
 
