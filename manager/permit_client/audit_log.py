@@ -26,8 +26,10 @@ class AuditLog:
     limits: set[Limit] = field(default_factory=set)
 
     def read(self) -> Iterator[AuditEvent]:
-        """Yield the events of all files. Raises Gone, and Invalid if a file cannot be read or no file has an event."""
+        """Yield the events of all files. Raises Gone, and Invalid if a file cannot be read or a path is not a log."""
+        no_logs: dict[str, int] = {}
         for path in self.paths:
+            events, unreadable = self.events, self.unreadable
             try:
                 for file in files_in(path):
                     yield from self._read_file(file)
@@ -36,10 +38,12 @@ class AuditLog:
             except OSError as error:
                 message = f"--audit-log {error.filename or path}: {error.strerror}: pass a file that you can read"
                 raise Invalid(Reason.INVALID, message) from None
-        if not self.events:
-            names = ", ".join(map(name_of, self.paths))
+            if self.events == events and self.unreadable > unreadable:
+                no_logs[path] = self.unreadable - unreadable
+        if no_logs or not self.events:
+            names, count = ", ".join(map(name_of, no_logs or self.paths)), sum(no_logs.values())
             remedy = "pass the API server's audit log, or its complete export from EKS, GKE or AKS as JSON"
-            raise Invalid(Reason.INVALID, f"--audit-log {names}: no audit event (unreadable lines: {self.unreadable}): {remedy}")
+            raise Invalid(Reason.INVALID, f"--audit-log {names}: no audit event (unreadable lines: {count}): {remedy}")
 
     def _read_file(self, path: str) -> Iterator[AuditEvent]:
         for line, value in entries_in(self._text_before_damage(path)):

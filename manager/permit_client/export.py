@@ -55,6 +55,10 @@ def read(path: str) -> tuple[Manifest, ...]:
     for line in archive.lines:
         if line.objects is None:
             raise _unreadable_error(path, f"line {line.number}: it is not JSON")
+    for number, each in enumerate(archive.objects, 1):
+        if not (_is_notification(each) or (each.get("kind") and _has_metadata(each))):
+            remedy = "pass the output of `permit export` or of `kubectl get -o json`"
+            raise _unreadable_error(name_of(path), f"entry {number} is not a Kubernetes object: {remedy}")
     return archive.objects
 
 
@@ -64,7 +68,7 @@ def read_archive(path: str) -> Archive:
     archive = None if text.lstrip().startswith(_YAML_STARTS) else _json_lines(text)
     if archive is not None and len(archive.lines) > 1 and not _is_json(text):
         return archive
-    return Archive(tuple(each for _, one in parse(name_of(path), text, LARGEST) for each in _flatten(one)))
+    return Archive(tuple(each for _, one in parse(name_of(path), text, LARGEST) if one is not None for each in _flatten(one)))
 
 
 def _is_json(text: str) -> bool:
@@ -98,11 +102,26 @@ def _unreadable_error(path: str, why: str) -> Invalid:
 
 
 def _flatten(value: Any) -> Iterator[Manifest]:
-    if isinstance(value, dict) and "kind" not in value and isinstance(value.get("data"), dict):  # a notification
-        yield from _flatten(value["data"].get("export"))
-    elif isinstance(value, dict):
-        items = value.get("items") if str(value.get("kind", "")).endswith("List") else None
-        yield from (each for item in items for each in _flatten(item)) if isinstance(items, list) else (value,)
+    """A value that is not a map becomes an empty one, so that the caller can refuse it."""
+    if isinstance(value, list):
+        yield from (each for item in value for each in _flatten(item))
+    elif not isinstance(value, dict):
+        yield {}
+    elif _is_notification(value) and value["data"].get("export"):
+        yield from _flatten(value["data"]["export"])
+    elif str(value.get("kind", "")).endswith("List") and isinstance(value.get("items"), list):
+        yield from _flatten(value["items"])
+    else:
+        yield value
+
+
+def _is_notification(value: Manifest) -> bool:
+    return "kind" not in value and isinstance(value.get("data"), dict)
+
+
+def _has_metadata(value: Manifest) -> bool:
+    """Only permits need it: the keys can be in a ConfigMap without a name."""
+    return value["kind"] != KIND.kind or isinstance(value.get("metadata"), dict)
 
 
 def permits_in(objects: Sequence[Manifest]) -> list[Manifest]:

@@ -27,6 +27,9 @@ _BETWEEN_VALUES = re.compile(
     re.VERBOSE,
 )
 _LIST_START = re.compile(rf'(\{{\s*"(?:{"|".join(BATCHES)})"\s*:\s*)?\[(?=\s*[]["{{])')
+_STRING = r'"(?:[^"\\]|\\.)*+"'
+_SMALL_MEMBER = rf"\s*{_STRING}\s*:\s*(?:{_STRING}|[\w.+-]+|\{{[^{{}}]*\}}|\[[^][]*\])\s*,"
+_LATER_LIST_START = re.compile(rf'(\{{(?:{_SMALL_MEMBER})+?\s*"(?:{"|".join(BATCHES)})"\s*:\s*)\[(?=\s*["[{{])')
 _LIST_END = re.compile(r"\]")
 _INDENTED_OBJECT = re.compile(r"\{\n([ \t]+)")
 _LINE_END = re.compile(r"\n")
@@ -39,6 +42,10 @@ class Entry(NamedTuple):
 
     line: int
     value: object
+
+
+class _TooLong(ValueError):
+    """A value exceeds `LONGEST_ENTRY`."""
 
 
 class _Text:
@@ -95,11 +102,15 @@ class _Text:
             except json.JSONDecodeError as error:
                 ahead = len(self._buffer) - self._at
                 # No token spans lines, so more text can only repair an error in the last line.
-                if not continues or ahead > LONGEST_ENTRY or self._buffer.find("\n", error.pos) >= 0:
+                if not continues or self._buffer.find("\n", error.pos) >= 0:
                     raise
+                if ahead > LONGEST_ENTRY:
+                    raise _TooLong from None
                 continues = self.has(2 * ahead)
             else:
-                if end - self._at > LONGEST_ENTRY or not isinstance(value, dict | list | str):
+                if end - self._at > LONGEST_ENTRY:
+                    raise _TooLong
+                if not isinstance(value, dict | list | str):
                     raise ValueError("the value is not an entry")
                 self._move(end)
                 return value
@@ -132,7 +143,16 @@ def _json_values(text: _Text) -> Iterator[Entry]:
         elif not opened and (start := text.take(_LIST_START)):
             opened = start
         else:
-            yield Entry(text.line, _json_value(text))
+            line = text.line
+            try:
+                yield Entry(line, text.value())
+            except (ValueError, RecursionError) as error:
+                # The keys before a list can change its meaning, so such a batch is split only if it is too long.
+                if isinstance(error, _TooLong) and not opened and (start := text.take(_LATER_LIST_START)):
+                    opened = start
+                else:
+                    _skip_value(text)
+                    yield Entry(line, None)
     if opened:
         yield Entry(text.line, None)
 
@@ -141,10 +161,14 @@ def _json_value(text: _Text) -> object:
     try:
         return text.value()
     except (ValueError, RecursionError):
-        indented = text.peek(_INDENTED_OBJECT)
-        # An indented object ends where a bracket is further left than its keys.
-        text.through(re.compile(rf"\n[ \t]{{,{len(indented[1]) - 1}}}(?:\}}|(?=[{{[]))") if indented else _COMPACT_END)
+        _skip_value(text)
         return None
+
+
+def _skip_value(text: _Text) -> None:
+    indented = text.peek(_INDENTED_OBJECT)
+    # An indented object ends where a bracket is further left than its keys.
+    text.through(re.compile(rf"\n[ \t]{{,{len(indented[1]) - 1}}}(?:\}}|(?=[{{[]))") if indented else _COMPACT_END)
 
 
 def _yaml_documents(text: _Text) -> Iterator[Entry]:

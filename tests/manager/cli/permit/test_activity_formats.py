@@ -12,6 +12,7 @@ import pytest
 import yaml
 
 from apis.meta import Manifest
+from apis.problems import Invalid
 from manager.permit_client.audit_log import AuditLog
 from policy.permits.audit_event import REASON
 from tests.manager.cli.permit.test_activity import at, event, exported, lines, listed, report
@@ -221,3 +222,19 @@ def test_a_subjects_refused_request_during_the_permit_is_listed(logged: Manifest
 def test_a_gke_entry_is_linked_by_the_group_that_rbac_names(group: str, count: int) -> None:
     reason = f'RBAC: allowed by RoleBinding "standing/shop" of Role "wider" to Group "{group}"'
     assert len(listed("via", gke(event(annotations={REASON: reason})))) == count
+
+
+@pytest.mark.parametrize("write", [compact, pretty])
+def test_a_long_batch_may_have_other_keys_first(write: Callable[[object], str], monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("manager.permit_client.log_entries.LONGEST_ENTRY", 5000)
+    results = [[{"field": "@message", "value": compact(each)}] for each in EVENTS * 100]
+    batch = {"queryLanguage": "CWLI", "statistics": {"recordsMatched": 300.0}, "results": results, "status": "Complete"}
+    Path("log").write_text(write(batch), "utf-8")
+    log = AuditLog(["log"])
+    assert (len(list(log.read())), log.unreadable) == (300, 0)
+
+
+def test_a_path_that_is_no_log_is_an_error_beside_a_log() -> None:
+    Path("log").write_bytes(lines(*EVENTS))
+    with pytest.raises(Invalid, match=r"permit\.json: no audit event"):
+        list(AuditLog(["log", "permit.json"]).read())

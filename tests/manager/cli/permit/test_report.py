@@ -138,3 +138,18 @@ def test_an_unknown_key_names_the_flags_for_both_sets() -> None:
     life = Life().active()
     other_keys = frozenset(("other", key) for key in life.public.values())
     assert "--keys REPLACED --keys CURRENT" in Checker(other_keys)(life.permit).error
+
+
+@pytest.mark.parametrize("indent", [None, 2])
+def test_a_json_array_of_exports_is_read(indent: int | None) -> None:
+    text = json.dumps([exported(Life().active())], indent=indent)
+    assert "inc-1042" in call("report", "-", "--keys", "-", "-n=solar", stdin=text).stdout
+
+
+@pytest.mark.parametrize("text", ["some text", "[1]", '{"permits": []}', '{"kind": "ResourcePermit"}', '{"data": {}}'])
+def test_a_file_that_is_no_export_is_an_error(text: str) -> None:
+    assert call("report", "-", stdin=text).exit_code == 1
+
+
+def test_an_entry_that_is_no_export_is_not_dropped() -> None:
+    assert "is not a Kubernetes object" in report("", exported(Life().active()), {"permit": {}}).stderr
