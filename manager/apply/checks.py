@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from apis.kind import Parent, find
 from apis.meta import Key
 from apis.problems import Blocked, Forbidden, Gone, Invalid
 from apis.reasons import Reason
@@ -64,7 +65,8 @@ async def check_writes(cluster: Cluster, writes: Sequence[Write]) -> None:
     new = {write.key for write in writes if write.live is None}
     for write in writes:
         key = write.key
-        if new & {Key("", "Namespace", "", key.namespace), role_of(key, write.manifest), definition_of(write.resource)}:
+        needed = {Key("", "Namespace", "", key.namespace), role_of(key, write.manifest), definition_of(write.resource)}
+        if new & (needed | _templates_of(write)):
             await check_verb(cluster, "patch" if write.live else "create", write.resource, key)
             continue
         try:
@@ -74,6 +76,13 @@ async def check_writes(cluster: Cluster, writes: Sequence[Write]) -> None:
                 raise
             remedy = f"run `kubectl create namespace {key.namespace}`"
             raise Invalid(Reason.INVALID, f"{key}: its namespace does not exist: {remedy}") from problem
+
+
+def _templates_of(write: Write) -> set[Key]:
+    """The Template of an instance, which admission requires."""
+    kind = find(write.key.group, write.key.kind)
+    template = kind and Parent(kind, write.manifest).template
+    return {template.key} if template else set()
 
 
 def definition_of(resource: Resource) -> Key:

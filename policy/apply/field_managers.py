@@ -28,7 +28,12 @@ def deploying_tool(live: Manifest) -> str:
     """The name of the tool that would undo a change of the object, or an empty string."""
     if application_of(live)[1]:
         return "Argo CD"
-    return next((_TOOLS[entry["manager"]] for entry in clients(live) if entry.get("manager") in _TOOLS), "")
+    managers = [entry.get("manager", "") for entry in clients(live)]
+    annotations = live["metadata"].get("annotations") or {}
+    if live.get("kind") == "Namespace" and not annotations.keys() & {"meta.helm.sh/release-name", "helm.sh/hook"}:
+        # `--create-namespace` has created it. It is in no release, so Helm would undo nothing.
+        managers = [name for name in managers if name not in ("helm", "helm-controller")]
+    return next((_TOOLS[name] for name in managers if name in _TOOLS), "")
 
 
 def as_applied(manifest: Manifest) -> Manifest:

@@ -41,6 +41,12 @@ def test_a_tool_is_recognised_by_its_field_manager(manager, tool):
     assert deploying_tool({"metadata": {"managedFields": [{"manager": manager, "operation": "Update"}]}}) == tool
 
 
+@pytest.mark.parametrize(("annotations", "tool"), [({}, ""), ({"meta.helm.sh/release-name": "shop"}, "Helm")])
+def test_helm_manages_only_a_namespace_of_a_release(annotations, tool):
+    metadata = {"annotations": annotations, "managedFields": [{"manager": "helm", "operation": "Update"}]}
+    assert deploying_tool({"kind": "Namespace", "metadata": metadata}) == tool
+
+
 @pytest.mark.parametrize(
     ("generation", "status", "reason", "state"),
     [
