@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Callable, Coroutine, Iterable, Iterator
-from contextlib import asynccontextmanager, contextmanager, suppress
+from contextlib import AsyncExitStack, asynccontextmanager, contextmanager, nullcontext, suppress
 from dataclasses import replace
 from functools import wraps
 from pathlib import Path
@@ -19,6 +19,7 @@ import click
 
 from apis.problems import Problem
 from manager.cli.help_sections import ControllerOption, Sectioned
+from manager.cli.kubectl_syntax import in_click_syntax
 from manager.common.frontends import MANAGER as MANAGER
 from manager.common.frontends import plain as plain
 
@@ -31,6 +32,7 @@ if TYPE_CHECKING:
 
     from apis.intent import Identity
     from manager.kube.client import ApiCluster, Heard
+    from manager.transport.endpoint import Endpoint
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -117,10 +119,101 @@ tenant_targets_option = click.option(
 yes_option = click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
 
 
-def timeout_option(default: float, what: str) -> Callable[[Callable[P, T]], Callable[P, T]]:
-    """The option `--timeout SECONDS`. `what` is its help text."""
-    seconds = click.FloatRange(min=1)
-    return click.option("--timeout", type=seconds, default=default, show_default=True, metavar="SECONDS", help=what)
+_AS_USER, _AS_GROUPS = f"{__name__}.user", f"{__name__}.groups"
+
+
+def _keep_user(context: click.Context, _param: click.Parameter, user: str | None) -> None:
+    context.meta[_AS_USER] = user
+
+
+def _keep_groups(context: click.Context, _param: click.Parameter, groups: tuple[str, ...]) -> None:
+    if groups and context.meta[_AS_USER] is None:
+        raise click.UsageError("--as-group needs a user: add --as")
+    context.meta[_AS_GROUPS] = groups
+
+
+def impersonation() -> tuple[str | None, tuple[str, ...]]:
+    """The values of `--as` and `--as-group` in the running command."""
+    context = click.get_current_context(silent=True)
+    meta = context.meta if context else {}
+    return meta.get(_AS_USER), meta.get(_AS_GROUPS, ())
+
+
+def cluster_options(command: Callable[P, T]) -> Callable[P, T]:
+    """Add the options of a command that reaches a cluster. It gets `kubeconfig` and `context`; `connect` applies the rest."""
+    user = click.option(
+        "--as", metavar="USER", is_eager=True, expose_value=False, callback=_keep_user, help="Impersonate this user."
+    )
+    groups = click.option(
+        "--as-group",
+        multiple=True,
+        metavar="GROUP",
+        expose_value=False,
+        callback=_keep_groups,
+        help="With --as: impersonate this group. Can be repeated.",
+    )
+    return user(groups(kubeconfig_option(context_option(command))))
+
+
+def file_options(more_help: str = "") -> Callable[[Callable[..., None]], Callable[..., None]]:
+    """The options -f, -k and -R. The command gets the argument `paths`. `more_help` continues the help text of -f."""
+    text = f"A file or folder of manifests, or - for standard input. Can be repeated. {more_help}".strip()
+    files = click.option("-f", "--file", "--filename", "paths", multiple=True, type=FILE, metavar="PATH", help=text)
+    folders = click.option(
+        "-k",
+        "--kustomize",
+        multiple=True,
+        type=FILE,
+        metavar="DIR",
+        help="A folder with a kustomization.yaml, which is read as with -f. Can be repeated.",
+    )
+    recursive = click.option(
+        "-R", "--recursive", is_flag=True, expose_value=False, help="Has no effect, because folders are always read recursively."
+    )
+
+    def decorate(command: Callable[..., None]) -> Callable[..., None]:
+        @wraps(command)
+        def with_paths(paths: tuple[str, ...], kustomize: tuple[str, ...], **given: Any) -> None:
+            from manager.dryrun.kustomize import kustomizations_in
+
+            for folder in kustomize:
+                if not (folder and kustomizations_in(Path(folder))):
+                    raise Misused(f"-k {plain(folder)}: is not a folder with a kustomization.yaml: correct the path, or use -f")
+            command(paths=paths + kustomize, **given)
+
+        return files(folders(recursive(with_paths)))
+
+    return decorate
+
+
+def dry_run_option(what: str) -> Callable[[Callable[P, T]], Callable[P, T]]:
+    """The flag `--dry-run`. `what` is its help text."""
+    return click.option("--dry-run", is_flag=True, help=f"{what} --dry-run=server means the same.")
+
+
+class Duration(click.FloatRange):
+    """Seconds, from a number or from a Go duration such as `5m`."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        """The number of seconds."""
+        try:
+            number = float(value)
+        except ValueError:
+            from apis.copyhold.duration import seconds
+
+            try:
+                number = seconds(f"{value}s" if value[-1:].isdigit() else value)
+            except ValueError as error:
+                self.fail(f"{value!r} {error}", param, ctx)
+        return super().convert(number, param, ctx)
+
+
+def timeout_option(default: float | None, what: str, *, shortest: float = 1) -> Callable[[Callable[P, T]], Callable[P, T]]:
+    """The option `--timeout DURATION`, in seconds. `what` is its help text."""
+    text = f"{what} Write seconds, or a duration such as 5m."
+    return click.option(
+        "--timeout", type=Duration(min=shortest), default=default, show_default=True, metavar="DURATION", help=text
+    )
 
 
 def in_pod() -> bool:
@@ -174,7 +267,19 @@ class Strict(Sectioned):
 
 
 class Group(click.Group):
-    """A group that lists its commands with their whole summaries. click would cut them off at the end of the line."""
+    """A group whose commands accept kubectl's forms of flags. It lists them with whole summaries, which click would cut off."""
+
+    def find_command(self, ctx: click.Context, args: list[str]) -> tuple[str | None, click.Command | None, list[str]]:
+        """The name of the command, the command, and its arguments."""
+        return super().resolve_command(ctx, args)
+
+    def resolve_command(self, ctx: click.Context, args: list[str]) -> tuple[str | None, click.Command | None, list[str]]:
+        """Find the command, and translate its arguments."""
+        name, command, rest = self.find_command(ctx, args)
+        if command is None or isinstance(command, click.Group) or ctx.resilient_parsing:
+            return name, command, rest
+        with usage_is_1() if isinstance(command, Strict) else nullcontext():
+            return name, command, in_click_syntax(command, rest)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the list of commands."""
@@ -193,10 +298,10 @@ class Commands(Group):
         with usage_is_1():
             return super().parse_args(ctx, args)
 
-    def resolve_command(self, ctx: click.Context, args: list[str]) -> tuple[str | None, click.Command | None, list[str]]:
+    def find_command(self, ctx: click.Context, args: list[str]) -> tuple[str | None, click.Command | None, list[str]]:
         """Find the command, and exit with 1 if it is unknown."""
         with usage_is_1():
-            return super().resolve_command(ctx, args)
+            return super().find_command(ctx, args)
 
 
 def failing_plainly(command: Callable[P, int]) -> Callable[P, None]:
@@ -299,6 +404,22 @@ class Progress:
             self._status.stop()
 
 
+async def load_endpoint(
+    kubeconfig: str | None, context: str | None, *, user: str | None = None, groups: tuple[str, ...] = (), allow_as: bool = False
+) -> Endpoint:
+    """The server of a kubeconfig, with the impersonation of `user`, or else of `--as`. Raises Invalid and Unavailable."""
+    from manager.kube.config import load
+    from manager.transport.endpoint import As
+
+    if user is None:
+        user, groups = impersonation()
+    endpoint = await load(kubeconfig, context, allow_as=allow_as, warn=say_warning)
+    if user is None:
+        return endpoint
+    own = endpoint.credentials.credentials if isinstance(endpoint.credentials, As) else endpoint.credentials
+    return replace(endpoint, credentials=As(own, user, groups))
+
+
 @asynccontextmanager
 async def connect(
     kubeconfig: str | None,
@@ -310,23 +431,26 @@ async def connect(
     allow_as: bool = False,
     warn: Callable[[str], None] | None = None,
 ) -> AsyncIterator[ApiCluster]:
-    """Connect to the cluster of a kubeconfig, and impersonate `user` if it is set. Raises Invalid and Unavailable.
+    """Connect to the cluster of `load_endpoint`. Raises Invalid and Unavailable.
 
     `allow_as` accepts a kubeconfig user with `as`; see `load`. `warn` replaces `say_warning` for the API server's warnings.
     """
     from manager.kube.client import ApiCluster
-    from manager.kube.config import load
+    from manager.kube.impersonated import ImpersonatedCluster
     from manager.transport.client import Client
     from manager.transport.endpoint import As
 
-    endpoint = await load(kubeconfig, context, allow_as=allow_as, warn=say_warning)
-    if user is not None:
-        endpoint = replace(endpoint, credentials=As(endpoint.credentials, user, groups))
-    client = Client(endpoint)
-    try:
-        yield ApiCluster(client, heard=heard, patience=PATIENCE, warn=warn or say_warning)
-    finally:
-        await client.close(1.0)
+    endpoint = await load_endpoint(kubeconfig, context, user=user, groups=groups, allow_as=allow_as)
+    options: dict[str, Any] = {"heard": heard, "patience": PATIENCE, "warn": warn or say_warning}
+    async with AsyncExitStack() as stack:
+        client = Client(endpoint)
+        stack.push_async_callback(client.close, 1.0)
+        if isinstance(who := endpoint.credentials, As):
+            direct = Client(replace(endpoint, credentials=who.credentials))
+            stack.push_async_callback(direct.close, 1.0)
+            yield ImpersonatedCluster(client, who.user, ApiCluster(direct, **options), **options)
+        else:
+            yield ApiCluster(client, **options)
 
 
 def say_warning(text: str) -> None:

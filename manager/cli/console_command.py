@@ -9,7 +9,7 @@ from typing import Any
 import click
 from click.core import ParameterSource
 
-from manager.cli.common import console_url, context_option, failing_plainly, in_loop, kubeconfig_option
+from manager.cli.common import cluster_options, console_url, failing_plainly, impersonation, in_loop
 
 REQUIRED = ("oidc_issuer", "oidc_client_id", "external_url")
 """The options that are required for a shared console."""
@@ -74,8 +74,7 @@ def _ip(text: str) -> str:
     metavar="NAME",
     help="The controller's namespace, which contains the public keys. Default: that of the installation, or copyhold-system.",
 )
-@kubeconfig_option
-@context_option
+@cluster_options
 @failing_plainly
 def console(**options: Any) -> int:
     """Serve a web console for permits and resources.
@@ -109,6 +108,8 @@ def console(**options: Any) -> int:
     if missing and options["address"] != "127.0.0.1":
         why = "without a sign-in, the console acts with your kubeconfig, so it listens only on 127.0.0.1"
         raise click.UsageError(f"{why}: remove --address, or add {_flags(missing)}")
+    if not missing and impersonation()[0] is not None:
+        raise click.UsageError("a shared console acts as the user who signs in: remove --as")
     configure("error" if missing else "info")
     in_loop(until_signal(_serve_local(options) if missing else _serve_shared(options)))
     return 0
@@ -121,13 +122,12 @@ def _flags(names: Sequence[str]) -> str:
 async def _serve_local(options: dict[str, Any]) -> None:
     import asyncio
 
-    from manager.cli.common import say, say_warning
+    from manager.cli.common import load_endpoint, say
     from manager.cli.controller_settings import find_controllers
-    from manager.kube.config import load
     from manager.web.server import serving
     from manager.web.viewer import Viewer
 
-    endpoint = await load(options["kubeconfig"], options["context"], allow_as=True, warn=say_warning)
+    endpoint = await load_endpoint(options["kubeconfig"], options["context"], allow_as=True)
     viewer = Viewer(endpoint, options["namespaces"], options["keys_namespace"])
     async with serving({"": viewer}, click.echo, options["port"], options["cluster_name"]) as guard:
         await viewer.check_connection()

@@ -8,14 +8,14 @@ import click
 
 from apis.values import value_class
 from manager.cli.common import (
-    FILE,
     Group,
     account,
+    cluster_options,
     connect,
-    context_option,
+    dry_run_option,
     failing_plainly,
+    file_options,
     in_loop,
-    kubeconfig_option,
     plain,
     say,
     timeout_option,
@@ -57,17 +57,7 @@ class _Options:
 
 @import_.command()
 @click.argument("names", nargs=-1, metavar="[KIND/NAME ...]")
-@click.option(
-    "-f",
-    "--file",
-    "--filename",
-    "paths",
-    multiple=True,
-    type=FILE,
-    metavar="PATH",
-    help="A file or folder of manifests, or - for standard input. Can be repeated. With --hand-over: converted manifests that "
-    "you have edited.",
-)
+@file_options("With --hand-over: converted manifests that you have edited.")
 @click.option("-n", "--namespace", default="", metavar="NAMESPACE", help="Read the TenantResources of this namespace.")
 @click.option(
     "--service-account",
@@ -84,10 +74,9 @@ class _Options:
     metavar="KIND/NAME",
     help="Replace this replication in the cluster with a Copyhold parent, and keep its objects. Can be repeated.",
 )
-@click.option("--dry-run", is_flag=True, help="Run the checks of the hand-over and show its steps, but change nothing.")
+@dry_run_option("Run the checks of the hand-over and show its steps, but change nothing.")
 @timeout_option(900, "How long a step of the hand-over waits for Capsule or Copyhold.")
-@kubeconfig_option
-@context_option
+@cluster_options
 @failing_plainly
 def capsule(names: tuple[str, ...], hand_over: tuple[str, ...], **given: Any) -> int:
     """Convert Capsule's GlobalTenantResources, TenantResources and permit templates.

@@ -62,7 +62,7 @@ def plan(output: str, names: tuple[str, ...], **given: Any) -> int:
     \b
     Examples:
       copyhold plan -f demo
-      kustomize build overlays/staging | copyhold plan -f - --context staging
+      copyhold plan -k overlays/staging --context staging
       copyhold plan GlobalTenantResource/baseline -o json
 
     \b

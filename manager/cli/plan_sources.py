@@ -16,13 +16,14 @@ from click.core import ParameterSource
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.cli.common import (
-    FILE,
     TENANT_TARGETS,
+    Misused,
     allowed_accounts_option,
+    cluster_options,
     connect,
-    context_option,
     default_account_option,
-    kubeconfig_option,
+    file_options,
+    impersonation,
     namespace_option,
     say,
     tenant_targets_option,
@@ -45,23 +46,15 @@ if TYPE_CHECKING:
     from manager.dryrun.manifests import Found
     from manager.inspect.plan import Planner
     from manager.kube.client import ApiCluster
-    from manager.kube.interfaces import ClusterReader
+    from manager.kube.interfaces import ClusterReader, Resource
     from manager.render.pool import Renderer
     from policy.account import Accounts
     from policy.chart_addresses import Network
     from policy.platforms import Preset
     from policy.tenancy import TenantSource
 
-files_option = click.option(
-    "-f",
-    "--file",
-    "--filename",
-    "paths",
-    multiple=True,
-    type=FILE,
-    metavar="PATH",
-    help="A file or folder of manifests, or - for standard input. Can be repeated. With a cluster, the objects in the files, "
-    "including sources and items, count as if they were applied.",
+files_option = file_options(
+    "With a cluster, the objects in the files, including sources and items, count as if they were applied."
 )
 files_namespace_option = click.option(
     "-n",
@@ -78,16 +71,20 @@ validate_option = click.option(
     help="Without a cluster, check the rendered objects against the built-in schemas and the CRDs in the files.",
 )
 
+_PLACES = ("paths", "kubeconfig", "context")
+
 
 def source_options(command: Callable[..., None]) -> Callable[..., None]:
     """Add the options from which a `PlanSources` is built. The command also gets the argument `explicit`."""
 
     @wraps(command)
     def with_explicit(**given: Any) -> None:
+        if impersonation()[0] is not None and PlanSources(**{name: given[name] for name in _PLACES}).offline:
+            raise Misused("--as needs a cluster, but -f alone reads none: add --context")
         source = click.get_current_context().get_parameter_source
         command(explicit=frozenset(name for name in given if source(name) is not ParameterSource.DEFAULT), **given)
 
-    cluster = (files_option, kubeconfig_option, context_option, default_account_option, allowed_accounts_option, namespace_option)
+    cluster = (files_option, cluster_options, default_account_option, allowed_accounts_option, namespace_option)
     charts = (helm_option, chart_addresses_option, digest_mismatch_option)
     templates = (assumed_family_option, template_account_option, template_v2_account_option, template_steps_option)
     decorated: Callable[..., None] = with_explicit
@@ -169,6 +166,7 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
             progress("connecting")
             cluster = await stack.enter_async_context(connect(view.kubeconfig, view.context))
             view = await view.with_settings_of(cluster)
+            found = await with_custom_namespaces(found, view, cluster, strict=needs_parent)
         renderer = Renderer(limits=WorkerLimits(template_steps=view.max_template_steps))
         stack.push_async_callback(renderer.close)
         if needs_parent:
@@ -243,13 +241,15 @@ async def _planner(
 def read_objects(view: PlanSources, *, needs_parent: bool) -> list[Found]:
     """The objects of the files. Raises Invalid for a mistake that would otherwise look like an empty plan."""
     from manager.dryrun.files import name_of
-    from manager.dryrun.manifests import read
+    from manager.dryrun.manifests import helm_hook_warnings, read
     from manager.dryrun.overlay import is_encrypted
     from manager.inspect.inputs import check_fields, check_namespace, check_served, copyhold_objects, offline_notes
 
     found = read(view.paths)
     check_served(found)
     found = _with_namespaces(found, view)
+    for warning in helm_hook_warnings(found):
+        say(f"copyhold: warning: {warning}")
     if not needs_parent:
         return found
     if view.files_namespace:
@@ -257,8 +257,6 @@ def read_objects(view: PlanSources, *, needs_parent: bool) -> list[Found]:
     check_fields(found)
     names = ", ".join(map(name_of, view.paths))
     parents = [(item, kind) for item, kind in copyhold_objects(found) if kind.lower is not None]
-    if view.paths and not found:
-        raise Invalid(Reason.INVALID, f"{names}: contains no Kubernetes objects: check the path, or the command that wrote it")
     if view.offline and not parents:
         fix = "add a GlobalTenantResource, TenantResource or Template instance with -f, or use --context to read a cluster"
         raise Invalid(Reason.INVALID, f"{names}: contains no parent: {fix}")
@@ -273,16 +271,27 @@ def read_objects(view: PlanSources, *, needs_parent: bool) -> list[Found]:
     return found
 
 
-def _with_namespaces(found: list[Found], view: PlanSources) -> list[Found]:
+async def with_custom_namespaces(found: list[Found], view: PlanSources, cluster: ClusterReader, *, strict: bool) -> list[Found]:
+    """Set the namespace for the kinds that only the cluster knows. If `strict`, raises Invalid for one that differs from -n."""
+    from manager.inspect.inputs import check_namespace
+
+    served = await cluster.served() if found else ()
+    if strict and view.files_namespace:
+        check_namespace(found, view.files_namespace, served)
+    return _with_namespaces(found, view, served)
+
+
+def _with_namespaces(found: list[Found], view: PlanSources, served: Sequence[Resource] = ()) -> list[Found]:
     from manager.inspect.inputs import in_namespace, namespaced
     from manager.kube.config import context_namespace
 
-    lacking = {id(item) for item in namespaced(found) if not item.manifest["metadata"].get("namespace")}
+    lacking = {id(item) for item in namespaced(found, served) if not item.manifest["metadata"].get("namespace")}
     if not lacking:
         return found
     name = view.files_namespace or context_namespace(view.kubeconfig, view.context)
     if not view.files_namespace:
-        say(f"copyhold: note: objects without metadata.namespace are in the namespace {name}: to choose another, add -n")
+        what = "custom resources" if served else "objects"
+        say(f"copyhold: note: {what} without metadata.namespace are in the namespace {name}: to choose another, add -n")
     return [in_namespace(item, name) if id(item) in lacking else item for item in found]
 
 

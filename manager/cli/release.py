@@ -8,12 +8,11 @@ from uuid import UUID
 import click
 
 from manager.cli.common import (
+    cluster_options,
     confirm,
     connect,
-    context_option,
     failing_plainly,
     in_loop,
-    kubeconfig_option,
     plain,
     say,
     yes_option,
@@ -40,8 +39,7 @@ if TYPE_CHECKING:
 @click.option(
     "--force", is_flag=True, help="Also remove the labels and annotations of existing parents. They may apply them again."
 )
-@kubeconfig_option
-@context_option
+@cluster_options
 @yes_option
 @failing_plainly
 def release(

@@ -2,7 +2,7 @@
 
 import click
 
-from manager.cli.common import Group, connect, context_option, failing_plainly, in_loop, kubeconfig_option
+from manager.cli.common import Group, cluster_options, connect, failing_plainly, in_loop, timeout_option
 
 
 @click.group(cls=Group)
@@ -16,27 +16,16 @@ def rollout() -> None:
     """
 
 
-def _duration(text: str) -> float:
-    from apis.copyhold.duration import seconds
-
-    return seconds(f"{text}s" if text[-1:].isdigit() else text)
-
-
 _name = click.argument("name", metavar="[KIND/]NAME")
 _namespace = click.option("-n", "--namespace", default="", metavar="NAMESPACE", help="The namespace of a TenantResource.")
-_timeout = click.option(
-    "--timeout", type=_duration, default="30s", show_default=True, metavar="DURATION", help="How long to wait for the controller."
-)
+_timeout = timeout_option(30, "How long to wait for the controller.", shortest=0)
 
 
 @rollout.command()
 @_name
 @_namespace
-@click.option(
-    "--timeout", type=_duration, metavar="DURATION", help="How long to wait, such as 90 (seconds) or 15m. Default: no limit."
-)
-@kubeconfig_option
-@context_option
+@timeout_option(None, "How long to wait. Default: no limit.", shortest=0)
+@cluster_options
 @failing_plainly
 def status(name: str, namespace: str, timeout: float | None, kubeconfig: str | None, context: str | None) -> int:
     """Show the progress of a rollout until it ends.
@@ -71,8 +60,7 @@ def status(name: str, namespace: str, timeout: float | None, kubeconfig: str | N
 @_name
 @_namespace
 @click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True, help="The output format.")
-@kubeconfig_option
-@context_option
+@cluster_options
 @failing_plainly
 def history(name: str, namespace: str, output: str, kubeconfig: str | None, context: str | None) -> int:
     """List the last five changes, with their causes and results.
@@ -108,8 +96,7 @@ def history(name: str, namespace: str, output: str, kubeconfig: str | None, cont
 @click.option("--full", is_flag=True, help="Update all waiting namespaces at once, in spite of stages, health and a pause.")
 @click.option("--change", metavar="ID", help="Promote only this change. `copyhold rollout status` shows the ID.")
 @_timeout
-@kubeconfig_option
-@context_option
+@cluster_options
 @failing_plainly
 def promote(
     *, name: str, namespace: str, full: bool, change: str | None, timeout: float, kubeconfig: str | None, context: str | None
@@ -148,8 +135,7 @@ def promote(
 @_name
 @_namespace
 @_timeout
-@kubeconfig_option
-@context_option
+@cluster_options
 @failing_plainly
 def pause(name: str, namespace: str, timeout: float, kubeconfig: str | None, context: str | None) -> int:
     """Start no further wave until the rollout is resumed.
@@ -184,8 +170,7 @@ def pause(name: str, namespace: str, timeout: float, kubeconfig: str | None, con
 @_name
 @_namespace
 @_timeout
-@kubeconfig_option
-@context_option
+@cluster_options
 @failing_plainly
 def resume(name: str, namespace: str, timeout: float, kubeconfig: str | None, context: str | None) -> int:
     """End a pause, or continue a halted rollout in spite of its failures.

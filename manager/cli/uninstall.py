@@ -16,12 +16,11 @@ from apis.problems import Problem
 from apis.values import value_class
 from manager.cli.common import (
     Progress,
+    cluster_options,
     confirm,
     connect,
-    context_option,
     failing_plainly,
     in_loop,
-    kubeconfig_option,
     namespace_option,
     say,
     say_warning,
@@ -87,8 +86,7 @@ KEEP, KEEP_PARENTS, REMOVE, HAND_OVER = "keep", "keep-parents", "remove", "hand-
 @click.option("--force", is_flag=True, help="Except with --remove: continue although a controller seems to run.")
 @timeout_option(600, "How long to wait for the controller to prune the targets (--remove) or to stop (--stop).")
 @namespace_option
-@kubeconfig_option
-@context_option
+@cluster_options
 @yes_option
 @failing_plainly
 def uninstall(

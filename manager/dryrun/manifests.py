@@ -1,22 +1,20 @@
 """Finds the Kubernetes objects in files, folders and standard input, and lists the files that it does not read."""
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from apis.meta import Manifest, text_at
+from apis.meta import Manifest, Ref, text_at
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.values import value_class
-from manager.dryrun.files import STDIN, name_of, parse, parse_one, read_text
+from manager.dryrun.files import STDIN, name_of, parse, read_text
+from manager.dryrun.kustomize import build, kustomizations_in, listed_files
 from manager.dryrun.syntax_errors import ODD_SPACE
-from policy.kube.strings import strings_in
 
 SUFFIXES = (".yaml", ".yml", ".json")
-KUSTOMIZATIONS = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 
-_RUN_KUSTOMIZE = "Copyhold does not run kustomize: pipe the output of `kustomize build DIR` to the command, with - as the path"
 _RUN_HELM = "is a Helm chart: pipe the output of `helm template DIR` to the command, with - as the path"
 _FORMS = {"apiVersion": re.compile(r"([A-Za-z0-9.-]+/)?[A-Za-z0-9.-]+"), "kind": re.compile(r"[A-Za-z][A-Za-z0-9-]*")}
 _NO_OBJECT = "is not a Kubernetes object"
@@ -40,20 +38,32 @@ class Skipped:
     warning: str = ""
 
 
-def read(paths: Iterable[str]) -> list[Found]:
-    """The objects of `scan`. Raises Invalid like `scan`, and also for a file that is skipped with a warning."""
+def read(paths: Sequence[str]) -> list[Found]:
+    """The objects of `scan`. Raises Invalid like `scan`, for a file that is skipped with a warning, and for an empty input."""
     found = []
     for item in scan(paths):
         if isinstance(item, Found):
             found.append(item)
         elif item.warning:
             raise _invalid(item.warning)
+    if paths and not found:
+        names = ", ".join(map(name_of, paths))
+        raise _invalid(f"{names}: contains no Kubernetes objects: check the path, or the command that wrote it")
     return found
 
 
-def scan(paths: Iterable[str]) -> Iterator[Found | Skipped]:
+def helm_hook_warnings(found: Iterable[Found]) -> Iterator[str]:
+    """A warning for each hook or test in the output of `helm template`."""
+    for item in found:
+        if hook := text_at(item.manifest, "metadata", "annotations", "helm.sh/hook"):
+            fault = f"{Ref.of(item.manifest)} is a Helm hook ({hook}), but counts as an ordinary object here"
+            yield f"{item.where}: {fault}: to leave out hooks and tests, run `helm template --no-hooks`"
+
+
+def scan(paths: Iterable[str], *, whole_examples: bool = False) -> Iterator[Found | Skipped]:
     """The objects of these files, folders (recursively) and `-`, in order. A List is replaced by its items.
 
+    A folder with a kustomization has the objects that it builds. `whole_examples` adds the unlisted files of an example folder.
     Raises Invalid, with the file and the line, for a file that cannot be parsed and for an incomplete object.
     """
     for path in paths:
@@ -62,33 +72,42 @@ def scan(paths: Iterable[str]) -> Iterator[Found | Skipped]:
         if path == STDIN or not Path(path).is_dir():
             yield from _objects(name_of(path), parse(name_of(path), read_text(path)))
             continue
-        items = list(_walk(Path(path), frozenset(), frozenset()))
+        items = list(_walk(Path(path), frozenset(), whole_examples=whole_examples))
         if all(isinstance(item, Skipped) and not item.warning for item in items):
-            raise _invalid(f"{path}: contains no manifests: check the path. Only {', '.join(SUFFIXES)} files are read")
+            usual = f"check the path. Only {', '.join(SUFFIXES)} files are read"
+            remedy = "add resources to its kustomization" if kustomizations_in(Path(path)) else usual
+            raise _invalid(f"{path}: contains no manifests: {remedy}")
         yield from items
 
 
-def _walk(folder: Path, above: frozenset[Path], patches: frozenset[Path]) -> Iterator[Found | Skipped]:
+def _walk(folder: Path, above: frozenset[Path], *, whole_examples: bool) -> Iterator[Found | Skipped]:
     """Read a folder recursively. `above` contains its ancestors, so that a symbolic link cannot cause a loop."""
     try:
         entries = sorted(folder.iterdir())
     except OSError as error:
         raise _invalid(f"{folder}: cannot be read: {error.strerror}") from error
+    if kustomizations := kustomizations_in(folder):
+        yield from map(Skipped, kustomizations)
+        files = listed_files(folder)
+        if files is None:
+            name = f"the output of `kubectl kustomize {folder}`"
+            yield from _objects(name, parse(name, build(folder)))
+            return
+        if not (whole_examples and (folder / "expect.yaml") in filter(is_script, entries)):
+            for file in files:
+                yield from _objects(str(file), parse(str(file), read_text(str(file))))
+            return
+        entries.remove(kustomizations[0])
     if (folder / "Chart.yaml").is_file() and (folder / "templates").is_dir():
         yield Skipped(folder / "templates", f"{folder}: {_RUN_HELM}")
         entries.remove(folder / "templates")
-    for file in [entry for entry in entries if entry.name in KUSTOMIZATIONS]:
-        entries.remove(file)
-        changes = _changes(file)
-        patches |= {folder / text for text in strings_in(list(changes.values()))}
-        yield Skipped(file, f"{file}: has {', '.join(changes)}, but {_RUN_KUSTOMIZE}" if changes else "")
     above |= {folder.resolve()}
     for entry in entries:
         if entry.name.startswith("."):
             yield Skipped(entry)
         elif entry.is_dir():
-            yield from [Skipped(entry)] if entry.resolve() in above else _walk(entry, above, patches)
-        elif entry.suffix.lower() not in SUFFIXES or entry in patches or entry.name == "Chart.yaml" or is_script(entry):
+            yield from [Skipped(entry)] if entry.resolve() in above else _walk(entry, above, whole_examples=whole_examples)
+        elif entry.suffix.lower() not in SUFFIXES or entry.name == "Chart.yaml" or is_script(entry):
             yield Skipped(entry)
         else:
             yield from _file_in_folder(entry)
@@ -97,20 +116,6 @@ def _walk(folder: Path, above: frozenset[Path], patches: frozenset[Path]) -> Ite
 def is_script(file: Path) -> bool:
     """Whether the file contains the steps of an example."""
     return file.name == "expect.yaml" and (file.parent / "parent.yaml").is_file()
-
-
-def _changes(file: Path) -> Manifest:
-    """The fields of a kustomization that do more than list the files of its folder."""
-    fields = parse_one(str(file), read_text(str(file)))
-    if not isinstance(fields, dict):
-        return {}
-    changes = {name: value for name, value in fields.items() if value}
-    for name in ("apiVersion", "kind", "metadata", "sortOptions", "resources"):
-        changes.pop(name, None)
-    listed = [file.parent / text for text in strings_in(fields.get("resources"))]
-    if not all(path.exists() and path.resolve().is_relative_to(file.parent.resolve()) for path in listed):
-        changes["resources that are not in its folder"] = None
-    return changes
 
 
 def _file_in_folder(file: Path) -> Iterator[Found | Skipped]:
@@ -157,7 +162,7 @@ def _items(found: Found) -> Iterator[Found]:
             item = implied | item if isinstance(item, dict) else item
             yield from _items(Found(item, f"{found.where} items[{position}]", found.document, found.file))
     elif manifest["apiVersion"].startswith("kustomize.config.k8s.io/"):
-        raise _invalid(f"{found.where}: is a {kind}, but {_RUN_KUSTOMIZE}")
+        raise _invalid(f"{found.where}: is a {kind}: pass its folder instead, or the output of `kustomize build`")
     elif mistake := _odd_space(manifest) or _metadata_mistake(manifest.get("metadata")):
         raise _invalid(f"{found.where}: {kind}: {mistake}")
     else:

@@ -10,7 +10,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.values import value_class
 from manager.dryrun.files import name_of, read_text
-from manager.dryrun.manifests import Found, Skipped, is_script, scan
+from manager.dryrun.manifests import Found, Skipped, helm_hook_warnings, is_script, scan
 from manager.examples.example import CLUSTER, EXPECT, PARENT, Setup, accounts_of, script
 from manager.examples.script import Script
 from manager.examples.users import users_of
@@ -35,7 +35,7 @@ class Load:
 
 def load(paths: Sequence[str]) -> Load:
     """Read files and folders. The files that the steps of an example apply later are left out. Raises Invalid."""
-    items = list(scan(paths))
+    items = list(scan(paths, whole_examples=True))
     skipped = [item for item in items if isinstance(item, Skipped)]
     later = {file for item in skipped if is_script(item.path) for file in _step_files(item.path)} - set(map(Path, paths))
     found = [item for item in items if isinstance(item, Found) and Path(item.file) not in later]
@@ -44,6 +44,7 @@ def load(paths: Sequence[str]) -> Load:
         hint = notes[0] if notes else "check the path"
         raise Invalid(Reason.INVALID, f"{', '.join(map(name_of, paths))}: contains no Kubernetes objects: {hint}")
     check_served(found)
+    notes += helm_hook_warnings(found)
     if others := [str(item.path) for item in skipped if not item.warning]:
         more = f" and {len(others) - SHOWN} more" if len(others) > SHOWN else ""
         notes.append(f"skipped, because they are hidden or not manifests: {', '.join(others[:SHOWN])}{more}")

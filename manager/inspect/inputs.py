@@ -15,6 +15,7 @@ from manager.dryrun.folder import Folder, declared_kinds, is_crd
 from manager.dryrun.manifests import Found
 from manager.dryrun.preview import no_preview
 from manager.dryrun.validation import Validating, crd_errors
+from manager.kube.interfaces import Resource
 
 COMMON_NAMES = frozenset({"Tenant", "Template", "TemplateInstance"})
 """Kinds that other projects have too, such as Capsule and OpenShift."""
@@ -56,16 +57,16 @@ def check_enabled(found: Iterable[Found], served: Collection[tuple[str, str]]) -
         )
 
 
-def namespaced(found: Sequence[Found]) -> list[Found]:
+def namespaced(found: Sequence[Found], served: Sequence[Resource] = ()) -> list[Found]:
     """The objects whose kind is known to be namespaced."""
     declared = declared_kinds(item.manifest for item in found if is_crd(item.manifest))
-    scoped = {(each.group, each.kind) for each in (*well_known(), *declared) if each.namespaced}
+    scoped = {(each.group, each.kind) for each in (*well_known(), *declared, *served) if each.namespaced}
     return [item for item in found if Ref.of(item.manifest).key[:2] in scoped]
 
 
-def check_namespace(found: Sequence[Found], namespace: str) -> None:
+def check_namespace(found: Sequence[Found], namespace: str, served: Sequence[Resource] = ()) -> None:
     """Raise InputErrors for the objects of another namespace, as `kubectl apply -n` refuses them."""
-    refs = ((item, Ref.of(item.manifest)) for item in namespaced(found))
+    refs = ((item, Ref.of(item.manifest)) for item in namespaced(found, served))
     why = f"metadata.namespace differs from -n {namespace}: omit -n, or read only the files for that namespace"
     _raise((item, f"{ref}: {why}") for item, ref in refs if ref.namespace not in ("", namespace))
 

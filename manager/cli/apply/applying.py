@@ -11,7 +11,7 @@ from manager.apply.change import Change, plan_change, write_change
 from manager.apply.following import follow
 from manager.apply.roles import final_roles, narrow, needed_roles, wanted_roles
 from manager.apply.session import Session
-from manager.cli.apply.inputs import opened, read_files, repeatable
+from manager.cli.apply.inputs import in_namespaces, opened, read_files, repeatable
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome, warn
 from manager.cli.apply.question import ask
@@ -29,7 +29,7 @@ async def apply_files(paths: tuple[str, ...], options: Options) -> int:
     """Apply the objects of these files, and return the exit code."""
     found = read_files(paths, options)
     async with opened(options) as session:
-        return await apply_objects(session, found, options)
+        return await apply_objects(session, await in_namespaces(session, found, options), options)
 
 
 async def apply_objects(session: Session, found: Sequence[Found], options: Options, *, may_repeat: bool = True) -> int:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from manager.cli.apply.options import Options, files_option, scope_option, shared_options
+from manager.cli.apply.options import Options, copy_options, files_option, scope_option, shared_options
 from manager.cli.common import account, failing_plainly, in_loop
 
 if TYPE_CHECKING:
@@ -29,7 +29,7 @@ def apply(paths: tuple[str, ...], **given: Any) -> int:
     \b
     Examples:
       copyhold apply -f parent.yaml
-      kustomize build . | copyhold apply -f - --yes
+      copyhold apply -k overlays/staging --yes
 
     \b
     Exit codes:
@@ -114,7 +114,7 @@ def _split(_context: click.Context, _param: click.Parameter, values: tuple[str, 
 @click.option("--replace", is_flag=True, help="Replace the options of an earlier run, and delete the copies that they leave out.")
 @click.option("--export", is_flag=True, help="Print the manifests for Git, and write nothing. They do not contain the source.")
 @scope_option
-@shared_options
+@copy_options
 @failing_plainly
 def copy(
     source: str,

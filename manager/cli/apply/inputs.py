@@ -7,7 +7,7 @@ from apis.problems import Problem
 from manager.apply.session import Session
 from manager.cli.apply.options import Options
 from manager.cli.common import connect
-from manager.cli.plan_sources import PlanSources, looking, read_objects
+from manager.cli.plan_sources import PlanSources, looking, read_objects, with_custom_namespaces
 from manager.dryrun.manifests import Found
 from manager.kube.config import context_namespace
 
@@ -18,10 +18,18 @@ class _WithCluster(PlanSources):
         return False
 
 
+def _sources(options: Options, paths: tuple[str, ...] = ()) -> PlanSources:
+    return _WithCluster(paths=paths, files_namespace=options.namespace, kubeconfig=options.kubeconfig, context=options.context)
+
+
 def read_files(paths: tuple[str, ...], options: Options) -> list[Found]:
-    """The objects of the files, each with its namespace. Raises Invalid."""
-    sources = _WithCluster(paths=paths, files_namespace=options.namespace, kubeconfig=options.kubeconfig, context=options.context)
-    return read_objects(sources, needs_parent=True)
+    """The objects of the files. Those of known kinds have their namespace. Raises Invalid."""
+    return read_objects(_sources(options, paths), needs_parent=True)
+
+
+async def in_namespaces(session: Session, found: list[Found], options: Options) -> list[Found]:
+    """The objects of `read_files`, with the namespace of each custom resource. Raises Invalid."""
+    return await with_custom_namespaces(found, _sources(options), session.cluster, strict=True)
 
 
 def namespace_of(options: Options) -> str:
@@ -32,7 +40,7 @@ def namespace_of(options: Options) -> str:
 @asynccontextmanager
 async def opened(options: Options) -> AsyncIterator[Session]:
     """A session for the kubeconfig's cluster."""
-    sources = PlanSources(kubeconfig=options.kubeconfig, context=options.context)
+    sources = _sources(options)
     async with connect(options.kubeconfig, options.context) as cluster, looking(sources, lambda _text: None) as planner:
         yield Session(cluster, planner)
 

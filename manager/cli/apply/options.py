@@ -5,7 +5,15 @@ from dataclasses import dataclass
 
 import click
 
-from manager.cli.common import FILE, context_option, kubeconfig_option, timeout_option, yes_option
+from manager.cli.common import (
+    cluster_options,
+    context_option,
+    dry_run_option,
+    file_options,
+    kubeconfig_option,
+    timeout_option,
+    yes_option,
+)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -23,16 +31,7 @@ class Options:
     scope: str = "auto"
 
 
-files_option = click.option(
-    "-f",
-    "--file",
-    "--filename",
-    "paths",
-    multiple=True,
-    type=FILE,
-    metavar="PATH",
-    help="A file or folder of manifests, or - for standard input. Can be repeated.",
-)
+files_option = file_options()
 scope_option = click.option(
     "--scope",
     type=click.Choice(["auto", "cluster", "namespace"]),
@@ -44,11 +43,20 @@ scope_option = click.option(
 
 def shared_options(command: Callable[..., None]) -> Callable[..., None]:
     """Add the options from which `Options` is built."""
+    return _own_options(cluster_options(command))
+
+
+def copy_options(command: Callable[..., None]) -> Callable[..., None]:
+    """Like `shared_options`, without impersonation: in `copy`, --as names the copies."""
+    return _own_options(kubeconfig_option(context_option(command)))
+
+
+def _own_options(command: Callable[..., None]) -> Callable[..., None]:
     namespace = "The namespace of the objects that name none. Default: the namespace of the kubeconfig context."
     options = (
         click.option("-n", "--namespace", default="", metavar="NAME", help=namespace),
         yes_option,
-        click.option("--dry-run", is_flag=True, help="Show the plan and the permissions, and write nothing."),
+        dry_run_option("Show the plan and the permissions, and write nothing."),
         click.option("--skip-rbac", is_flag=True, help="Leave the ServiceAccount and its roles to an administrator."),
         click.option(
             "--force",
@@ -56,8 +64,6 @@ def shared_options(command: Callable[..., None]) -> Callable[..., None]:
             help="Also change objects that Flux, Argo CD or Helm manages, and accept a ServiceAccount that a team can use.",
         ),
         timeout_option(300, "How long to wait for the controller."),
-        kubeconfig_option,
-        context_option,
     )
     for option in reversed(options):
         command = option(command)

@@ -16,7 +16,7 @@ import click
 
 from apis.problems import Gone
 from apis.values import value_class
-from manager.cli.common import NAMESPACE, connect, context_option, failing_plainly, kubeconfig_option, say, say_warning
+from manager.cli.common import NAMESPACE, cluster_options, connect, failing_plainly, impersonation, say, say_warning
 from manager.common.frontends import report_retry
 from manager.permit_client.session import HOME, PROGRAM, Session
 from policy.kube.timestamps import format_time, parse_time
@@ -76,19 +76,11 @@ def permit_command(command: Callable[Concatenate[Access, P], int]) -> Callable[.
     """Add the shared options and error handling to a permit command. A missing object exits with `ABSENT`."""
 
     @click.option("-n", "--namespace", default="", metavar="NAME", help="The namespace. Default: the namespace of the context.")
-    @click.option("--as", "user", metavar="USER", help="Impersonate this user.")
-    @click.option(
-        "--as-group", "groups", multiple=True, metavar="GROUP", help="With --as: impersonate this group. Can be repeated."
-    )
-    @kubeconfig_option
-    @context_option
+    @cluster_options
     @failing_plainly
     @wraps(command)
     def wrapped(*args: Any, **options: Any) -> int:
-        names = ("kubeconfig", "context", "user", "groups", "namespace")
-        access = Access(**{name: options.pop(name) for name in names})
-        if access.groups and access.user is None:
-            raise click.UsageError("--as-group needs a user: add --as")
+        access = Access(options.pop("kubeconfig"), options.pop("context"), *impersonation(), options.pop("namespace"))
         try:
             return command(access, *args, **options)
         except Gone as gone:

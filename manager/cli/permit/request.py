@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from manager.cli.common import FILE, at_terminal, in_loop
+from manager.cli.common import FILE, at_terminal, dry_run_option, in_loop
 from manager.cli.permit.options import (
     DONE,
     Access,
@@ -28,9 +28,7 @@ if TYPE_CHECKING:
 name_option = click.option(
     "--name", metavar="NAME", help="The name of the new permit. Default: generated from the template's name."
 )
-dry_run_option = click.option(
-    "--dry-run", is_flag=True, help="Let the API server check the request, and print the manifest. Nothing is created."
-)
+check_option = dry_run_option("Let the API server check the request, and print the manifest. Nothing is created.")
 form_option = click.option("-o", "--output", type=click.Choice(["yaml", "json"]), help="Print the permit in this format.")
 
 
@@ -51,7 +49,7 @@ form_option = click.option("-o", "--output", type=click.Choice(["yaml", "json"])
 @click.option("--reason", metavar="TEXT", help="The justification for reviewers.")
 @duration_option
 @start_option
-@dry_run_option
+@check_option
 @form_option
 @wait_option
 @permit_command
@@ -102,7 +100,7 @@ def request(
 )
 @click.option("--reason", metavar="TEXT", help="The justification for reviewers. Default: the reason of NAME.")
 @name_option
-@dry_run_option
+@check_option
 @form_option
 @wait_option
 @permit_command

@@ -2,18 +2,20 @@
 
 import click
 
-from manager.cli.common import context_option, failing_plainly, in_loop, kubeconfig_option, timeout_option, yes_option
+from manager.cli.common import cluster_options, dry_run_option, failing_plainly, in_loop, timeout_option, yes_option
 
 
 @click.command()
 @click.argument("name", required=False, default="", metavar="[KIND/NAME]")
 @click.option("-n", "--namespace", default="", metavar="NAME", help="Show only the findings that may affect this namespace.")
+@click.option("-A", "--all-namespaces", "everywhere", is_flag=True, help="Show the findings of all namespaces, as without -n.")
 @click.option("-w", "--watch", is_flag=True, help="Print the status again after each change, until you press Ctrl-C.")
 @click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True, help="The output format.")
-@kubeconfig_option
-@context_option
+@cluster_options
 @failing_plainly
-def status(name: str, namespace: str, watch: bool, output: str, kubeconfig: str | None, context: str | None) -> int:
+def status(
+    name: str, namespace: str, everywhere: bool, watch: bool, output: str, kubeconfig: str | None, context: str | None
+) -> int:
     """Show what has failed or waits for a person, with the next command.
 
     The command reads parents, permits, templates and Tenants, and prints the most urgent finding first. It names the kinds that
@@ -35,20 +37,21 @@ def status(name: str, namespace: str, watch: bool, output: str, kubeconfig: str 
     """
     from manager.cli.status.showing import Request, show_status
 
-    return in_loop(show_status(Request(name, namespace, watch, output), kubeconfig, context))
+    if everywhere and name:
+        raise click.UsageError("KIND/NAME cannot be searched in all namespaces: remove -A")
+    return in_loop(show_status(Request(name, "" if everywhere else namespace, watch, output), kubeconfig, context))
 
 
 @click.command()
 @click.argument("name", metavar="KIND/NAME")
 @click.option("-n", "--namespace", default="", metavar="NAME", help="The namespace of a TenantResource.")
 @yes_option
-@click.option("--dry-run", is_flag=True, help="List the removals, and confirm nothing.")
+@dry_run_option("List the removals, and confirm nothing.")
 @click.option(
     "--digest", default="", metavar="DIGEST", help="Confirm only the removals with this digest, which you have reviewed."
 )
 @timeout_option(30, "How long to wait for the controller.")
-@kubeconfig_option
-@context_option
+@cluster_options
 @failing_plainly
 def confirm(
     name: str, namespace: str, yes: bool, dry_run: bool, digest: str, timeout: float, kubeconfig: str | None, context: str | None

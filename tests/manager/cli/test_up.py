@@ -431,3 +431,15 @@ def test_confirm_data_deletion_keeps_the_claim_of_a_deleted_parent(start: Callab
         api.delete(parent).expect(200)
         eventually(lambda: "--confirm-data-deletion" in str(api.get(parent).body))
         assert "deletionTimestamp" not in api.get(data).expect(200).body["metadata"]
+
+
+@pytest.mark.e2e
+def test_apply_creates_a_template_together_with_its_instance(start: Callable[..., Up]) -> None:
+    up = start("--family=stakater-v1", "--template-service-account=default/templates")
+    up.says("export KUBECONFIG")
+    version = "templates.stakater.com/v1alpha1"
+    instance = ref(version, "TemplateInstance", "app") | {"spec": {"template": "app"}}
+    template = ref(version, "Template", "app") | {"resources": {"manifests": [ref("v1", "ConfigMap", "app")]}}
+    words = ["apply", "-f=-", "-n=default", "--yes", "--timeout=1m", f"--kubeconfig={up.kubeconfig}"]
+    result = CliRunner().invoke(main, words, input=yaml.safe_dump_all([instance, template]))
+    assert result.exit_code == 0, result.output

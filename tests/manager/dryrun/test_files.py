@@ -132,9 +132,6 @@ def write(folder: Path, files: dict[str, str]) -> list[str]:
 @pytest.mark.parametrize(
     ("files", "says"),
     [
-        ({"kustomization.yaml": "namespace: shop\nresources: [a.yaml]"}, "has namespace, but Copyhold does not run kustomize"),
-        ({"kustomization.yaml": "resources: [../base]"}, "resources that are not in its folder"),
-        ({"kustomization.yaml": "patches: [{path: p/b.yaml}]", "p/b.yaml": HEAD}, "has patches"),
         ({"c/Chart.yaml": "apiVersion: v2", "c/templates/b.yaml": "{{ end }}"}, "is a Helm chart"),
         ({"values.yaml": "replicas: 1"}, "is not a Kubernetes object"),
     ],
@@ -153,3 +150,27 @@ def test_a_linked_folder_is_read_and_a_loop_ends(tmp_path: Path) -> None:
     (tmp_path / "top" / "link").symlink_to(tmp_path / "base")
     (tmp_path / "base" / "back").symlink_to(tmp_path / "top")
     assert [found.file for found in read([str(tmp_path / "top")])] == [f"{tmp_path}/top/link/a.yaml"]
+
+
+MAP = "{apiVersion: v1, kind: ConfigMap, metadata: {name: %s}}"
+
+
+def test_a_list_of_files_needs_no_kubectl(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))
+    paths = write(tmp_path, {"a.yaml": MAP % "a", "b.yaml": MAP % "b", "kustomization.yaml": "resources:\n- a.yaml\n# - b.yaml"})
+    assert [found.file for found in read(paths)] == [f"{tmp_path}/a.yaml"]
+    write(tmp_path, {"kustomization.yaml": "resources: [a.yaml]\nnamespace: shop"})
+    with pytest.raises(Invalid, match="install kubectl"):
+        read(paths)
+
+
+@pytest.mark.e2e
+def test_a_kustomization_is_built_by_kubectl(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, kubectl: Path) -> None:
+    monkeypatch.setenv("PATH", str(kubectl.parent))
+    write(tmp_path / "base", {"a.yaml": MAP % "a", "b.yaml": MAP % "b", "kustomization.yaml": "resources: [a.yaml]"})
+    paths = write(tmp_path / "top", {"c.yaml": MAP % "c", "kustomization.yaml": "resources: [../base]\nnamespace: shop"})
+    assert [found.manifest["metadata"] for found in read(paths)] == [{"name": "a", "namespace": "shop"}]
+    write(tmp_path / "top", {"kustomization.yaml": "secretGenerator: [{name: a, literals: [password=hunter2, wrong]}]"})
+    with pytest.raises(Invalid, match="run `kubectl kustomize") as raised:
+        read(paths)
+    assert "hunter2" not in str(raised.value)
