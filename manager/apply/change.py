@@ -220,7 +220,7 @@ async def check_change(session: Session, change: Change, *, replans: bool) -> No
             if not (write.key in change.roles.wanted and is_elsewhere(write.key)):
                 await read_as_planned(session.cluster, write.resource, write.key, write.live)
         if replans:
-            await check_forecast(change.planner, change.parents, change.forecast)
+            await check_forecast(session, change.planner, change.parents, change.forecast)
 
 
 async def write_change(session: Session, change: Change, warnings: list[str]) -> list[Parent]:

@@ -7,7 +7,7 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Blocked
 from apis.reasons import Reason
-from manager.apply.session import Forecast, forecast
+from manager.apply.session import Forecast, Session, forecast
 from manager.inspect.planner import Planner
 from policy.plan.decide import Verb
 from policy.plan.messages.failures import some
@@ -26,9 +26,9 @@ def before_writing() -> Iterator[None]:
         raise
 
 
-async def check_forecast(planner: Planner, parents: Sequence[Parent], shown: Forecast) -> None:
+async def check_forecast(session: Session, planner: Planner, parents: Sequence[Parent], shown: Forecast) -> None:
     """Plan again, and raise Blocked if a parent would now remove or adopt an object that the `shown` plan lacks."""
-    current = await forecast(planner, parents)
+    current = await forecast(planner, parents, session.planner_for(parents))
     if added := sorted({key for key, *_ in _losses(current) - _losses(shown)}):
         raise Blocked(
             Reason.STALE, f"the change now also affects {some([str(key) for key in added])}, which the plan did not show"
@@ -38,8 +38,10 @@ async def check_forecast(planner: Planner, parents: Sequence[Parent], shown: For
 def _losses(planned: Forecast) -> set[tuple[Key, str, str]]:
     """The key, the UID and the verb. Data that needs a certain order of the writes counts too."""
     losses = {(risk.key, "", str(risk.order and sorted(map(sorted, risk.order)))) for _, risk in planned.risks}
-    for target in (each.outcome for report in planned.reports for each in report.targets):
+    for target in (each for report in planned.reports for each in report.targets):
         live = target.decision.item.live
-        if live is not None and (target.verb in _LOSSES or target.recreates):
-            losses.add((target.decision.key, live.uid, target.verb))
+        if live is not None and (target.outcome.verb in _LOSSES or target.outcome.recreates):
+            losses.add((target.decision.key, live.uid, target.outcome.verb))
+        if claims := target.claims:
+            losses |= {(Key("", "PersistentVolumeClaim", claims.namespace, name), "", "") for name in claims.names}
     return losses

@@ -87,7 +87,7 @@ async def check_removal(session: Session, named: Sequence[Parent], removal: Remo
         for template in (each for each in named if each.kind.lower is None and removal.roles.own):
             await check_unused(session, template, "its roles")
         if replans:
-            await check_forecast(removal.planner, named, removal.forecast)
+            await check_forecast(session, removal.planner, named, removal.forecast)
 
 
 async def delete_parent(session: Session, parent: Parent) -> None:

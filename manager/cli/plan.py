@@ -71,7 +71,7 @@ def plan(output: str, verbose: bool, names: tuple[str, ...], **given: Any) -> in
     \b
     Examples:
       copyhold plan -f demo
-      kustomize build overlays/staging | copyhold plan -f - --context staging
+      copyhold plan -k overlays/staging --context staging
       copyhold plan GlobalTenantResource/baseline -o json
 
     \b

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from manager.cli.apply.options import Options, files_option, scope_option, shared_options
-from manager.cli.common import account, context_option, failing_plainly, in_loop, kubeconfig_option, timeout_option
+from manager.cli.apply.options import Options, copy_options, files_option, scope_option, shared_options
+from manager.cli.common import account, cluster_options, failing_plainly, in_loop, timeout_option
 
 if TYPE_CHECKING:
     from apis.intent import Identity
@@ -29,7 +29,7 @@ def apply(paths: tuple[str, ...], **given: Any) -> int:
     \b
     Examples:
       copyhold apply -f parent.yaml
-      kustomize build . | copyhold apply -f - --yes
+      copyhold apply -k overlays/staging --yes
 
     \b
     Exit codes:
@@ -83,8 +83,7 @@ def delete(names: tuple[str, ...], paths: tuple[str, ...], **given: Any) -> int:
     "-n", "--namespace", default="", metavar="NAME", help="The namespace of a TenantResource. Default: that of the context."
 )
 @timeout_option(300, "How long to wait for the controller.")
-@kubeconfig_option
-@context_option
+@cluster_options
 @failing_plainly
 def reconcile(name: str, **given: Any) -> int:
     """Reconcile a TenantResource or GlobalTenantResource now, and wait for the result.
@@ -146,7 +145,7 @@ def _split(_context: click.Context, _param: click.Parameter, values: tuple[str, 
 @click.option("--replace", is_flag=True, help="Replace the options of an earlier run, and delete the copies that they leave out.")
 @click.option("--export", is_flag=True, help="Print the manifests for Git, and write nothing. They do not contain the source.")
 @scope_option
-@shared_options
+@copy_options
 @failing_plainly
 def copy(
     source: str,

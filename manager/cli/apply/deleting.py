@@ -1,19 +1,17 @@
 """The steps of `copyhold delete`: plan, ask, delete the parents, follow, and delete the roles."""
 
-from apis.kind import EVERY, Parent, kinds
-from apis.problems import Gone, Invalid
-from apis.reasons import Reason
+from apis.kind import Parent
+from apis.problems import Gone
 from manager.apply.change import parents_in
 from manager.apply.following import follow
 from manager.apply.removal import Removal, check_removal, delete_parent, end_with_parent, plan_removal
 from manager.apply.roles import delete_roles
 from manager.apply.session import Session
-from manager.cli.apply.inputs import namespace_of, opened, read_files, repeatable
+from manager.cli.apply.inputs import named_parent, opened, read_files, repeatable
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome, warn
 from manager.cli.apply.question import ask
 from manager.cli.common import Progress, say
-from manager.inspect.rbac import takes
 from manager.kube.resources import SERVICE_ACCOUNTS
 from policy.apply.grants import Objects, belongs_to, grants_of, is_generated
 from policy.apply.progress import State
@@ -24,7 +22,7 @@ async def delete_parents(names: tuple[str, ...], paths: tuple[str, ...], options
     """Delete the named parents or those of the files, and return the exit code."""
     in_files = parents_in(read_files(paths, options)) if paths else []
     async with opened(options) as session:
-        named = in_files or [await _named(session, name, options) for name in dict.fromkeys(names)]
+        named = in_files or [await named_parent(session, name, options) for name in dict.fromkeys(names)]
         with Progress() as progress:
             progress("planning")
             removal = await plan_removal(session, named, skip_rbac=options.skip_rbac, force=options.force)
@@ -40,28 +38,6 @@ async def delete_parents(names: tuple[str, ...], paths: tuple[str, ...], options
         await check_removal(session, named, removal, replans=not options.yes)
         with repeatable():
             return await _delete(session, named, removal, options)
-
-
-async def _named(session: Session, text: str, options: Options) -> Parent:
-    """The parent that an argument names. It may be deleted already, and still have roles."""
-    word, *names = text.split("/")
-    served = {(each.group, each.kind) for each in await session.cluster.served()}
-    found = []
-    for kind in kinds(EVERY):
-        has_form = all(names) and 1 <= len(names) <= 1 + kind.namespaced
-        if has_form and kind.is_called(word) and (kind.group, kind.kind) in served and not kind.traits.temporary:
-            metadata = {"name": names[-1]}
-            if kind.namespaced:
-                metadata["namespace"] = names[0] if names[1:] else namespace_of(options)
-            found.append(Parent(kind, {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": metadata}))
-    found = [parent for parent in found if takes(parent.object)]
-    if not found:
-        remedy = "write KIND/NAME, as in gtr/baseline; `kubectl get gtr` also lists the parents of copies"
-        raise Invalid(Reason.INVALID, f"{text} names no parent or permit template: {remedy}")
-    if found[1:]:
-        choices = " or ".join(parent.kind.crd_name for parent in found)
-        raise Invalid(Reason.INVALID, f"{text}: several API groups have this kind: write {choices}")
-    return found[0]
 
 
 def _report_missing(named: list[Parent], removal: Removal) -> None:

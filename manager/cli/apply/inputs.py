@@ -3,12 +3,15 @@
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager, contextmanager
 
-from apis.problems import Problem
+from apis.kind import EVERY, Parent, kinds
+from apis.problems import Invalid, Problem
+from apis.reasons import Reason
 from manager.apply.session import Session
 from manager.cli.apply.options import Options
 from manager.cli.common import connect
-from manager.cli.plan_sources import PlanSources, looking, read_objects
+from manager.cli.plan_sources import PlanSources, looking, read_objects, with_custom_namespaces
 from manager.dryrun.manifests import Found
+from manager.inspect.rbac import takes
 from manager.kube.config import context_namespace
 
 
@@ -18,10 +21,18 @@ class _WithCluster(PlanSources):
         return False
 
 
+def _sources(options: Options, paths: tuple[str, ...] = ()) -> PlanSources:
+    return _WithCluster(paths=paths, files_namespace=options.namespace, kubeconfig=options.kubeconfig, context=options.context)
+
+
 def read_files(paths: tuple[str, ...], options: Options) -> list[Found]:
-    """The objects of the files, each with its namespace. Raises Invalid."""
-    sources = _WithCluster(paths=paths, files_namespace=options.namespace, kubeconfig=options.kubeconfig, context=options.context)
-    return read_objects(sources, needs_parent=True)
+    """The objects of the files. Those of known kinds have their namespace. Raises Invalid."""
+    return read_objects(_sources(options, paths), needs_parent=True)
+
+
+async def in_namespaces(session: Session, found: list[Found], options: Options) -> list[Found]:
+    """The objects of `read_files`, with the namespace of each custom resource. Raises Invalid."""
+    return await with_custom_namespaces(found, _sources(options), session.cluster, strict=True)
 
 
 def namespace_of(options: Options) -> str:
@@ -32,7 +43,7 @@ def namespace_of(options: Options) -> str:
 @asynccontextmanager
 async def opened(options: Options) -> AsyncIterator[Session]:
     """A session for the kubeconfig's cluster."""
-    sources = PlanSources(kubeconfig=options.kubeconfig, context=options.context)
+    sources = _sources(options)
     async with connect(options.kubeconfig, options.context) as cluster, looking(sources, lambda _text: None) as planner:
         yield Session(cluster, planner)
 
@@ -45,3 +56,25 @@ def repeatable() -> Iterator[None]:
     except Problem as problem:
         problem.add_note("the change may be incomplete: run the command again to continue")
         raise
+
+
+async def named_parent(session: Session, text: str, options: Options) -> Parent:
+    """The parent that an argument names. It may be deleted already, and still have roles."""
+    word, *names = text.split("/")
+    served = {(each.group, each.kind) for each in await session.cluster.served()}
+    found = []
+    for kind in kinds(EVERY):
+        has_form = all(names) and 1 <= len(names) <= 1 + kind.namespaced
+        if has_form and kind.is_called(word) and (kind.group, kind.kind) in served and not kind.traits.temporary:
+            metadata = {"name": names[-1]}
+            if kind.namespaced:
+                metadata["namespace"] = names[0] if names[1:] else namespace_of(options)
+            found.append(Parent(kind, {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": metadata}))
+    found = [parent for parent in found if takes(parent.object)]
+    if not found:
+        remedy = "write KIND/NAME, as in gtr/baseline; `kubectl get gtr` also lists the parents of copies"
+        raise Invalid(Reason.INVALID, f"{text} names no parent or permit template: {remedy}")
+    if found[1:]:
+        choices = " or ".join(parent.kind.crd_name for parent in found)
+        raise Invalid(Reason.INVALID, f"{text}: several API groups have this kind: write {choices}")
+    return found[0]

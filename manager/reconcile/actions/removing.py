@@ -1,7 +1,9 @@
 """The actions that prune a target: delete, release and orphan."""
 
+import asyncio
 from contextlib import suppress
 from dataclasses import replace
+from weakref import WeakValueDictionary
 
 import orjson
 
@@ -40,6 +42,9 @@ from policy.ssa.ownership import Holding, Live, field_manager, observe, orphan_p
 from policy.ssa.payload import identity_only
 
 REQUIRED_FIELDS = "the applied fields stay, because the object would be invalid without them: edit or delete it by hand"
+
+_ENDING = WeakValueDictionary[tuple[int, Key], asyncio.Lock]()
+"""By client and object. Permits that insist are not bound to a version, so two would undo each other's patches."""
 
 
 async def remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
@@ -84,6 +89,13 @@ async def _remove_added_fields(options: ExecuteOptions, owner: Owner, decision: 
 
 async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     """Release the parent's fields, and keep the object."""
+    if not owner.temporary:
+        return await _release(options, owner, decision)
+    async with _ENDING.setdefault((id(options.cluster), decision.key), asyncio.Lock()):
+        return await _release(options, owner, decision)
+
+
+async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     if decision.reason == Reason.RESTORED:
         return await _remove_added_fields(options, owner, decision)
     decision = await reclaim(options.cluster, owner, decision) or decision

@@ -183,9 +183,11 @@ def test_runs_that_each_end_after_one_write_complete_the_change(stage, admin):
     stage.manager()
     send = checks.send  # that module must be imported before the patch, so that its dry runs keep working
 
-    async def interrupted(*arguments, **preconditions):
-        await send(*arguments, **preconditions)
-        raise Unavailable("the connection was closed")
+    async def interrupted(cluster, write, **preconditions):
+        applied = await send(cluster, write, **preconditions)
+        if write.changes:
+            raise Unavailable("the connection was closed")
+        return applied
 
     for target in (A, B):
         with patch.object(writes, "send", interrupted):
