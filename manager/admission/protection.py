@@ -96,7 +96,7 @@ def protection(controller_namespaces: Sequence[str] = ()) -> AdmissionPolicy:
         },
         variables=_variables(controller_namespaces),
         eager=("self", "marks", "oldMarks", "held", "wasHeld", "parents", "binding", "platform", "sameMarks", "changed"),
-        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING, _YIELDING, _OWNING, _FREEZING, *_SIZE_LIMITS),
+        validations=(_BECOMING, _ADOPTING, _WRITING, _MARKING, _YIELDING, _OWNING, _FREEZING),
     )
 
 
@@ -346,7 +346,7 @@ _VARIABLES = {
     "withoutPermit": (
         "variables.restoredAccess ? 'If a restore has created it, Copyhold revokes it, and an administrator can delete it. '"
         " : 'If the permit no longer exists, run `' + variables.release + '`. If the controller is down, '"
-        " + 'an administrator can run `' + variables.release + ' --force`, and then change the object. '"
+        " + 'an administrator can run `' + variables.release + ' --force`, which also puts back the earlier values. '"
     ),
     "expire": (
         "(variables.permits.map(t, 'To end the permit, run: copyhold permit expire ' + t[2] + ' --namespace ' + t[1])"
@@ -436,22 +436,6 @@ _BECOMES_IMMUTABLE = f"({_HAS_DATA} && object.?immutable.orValue(false) && !oldO
 _ADMINISTERS = f"(!{IS_MANAGER} && variables.platform.size() == 0 && {MAY_DELETE_RECORDS})"
 
 
-def _unless_unbound(refused: str) -> str:
-    """CEL: allows all but the `refused` updates by a bound user, or for a local parent of the platform's object."""
-    unbound = f"({IS_MANAGER} ? !{IS_RESTRICTED} || variables.guards.size() == 0 : variables.binding.size() == 0)"
-    return f"variables.ending || !variables.wasHeld || object == null || {unbound} || !({refused}) || {_ADMINISTERS}"
-
-
-_FREEZING = Validation(
-    expression=_unless_unbound(_BECOMES_IMMUTABLE),
-    message="the object is protected, and its parent could not update it if it were immutable",
-    explain=(
-        "variables.what + ' is protected by ' + variables.holder"
-        " + ', which could not update an immutable object: leave the field immutable unset'"
-    ),
-)
-
-
 def _bytes_in(entries: str, *, scale: str = "") -> str:
     """CEL: the size of the keys and values of an optional map. `size()` of a string would count characters."""
     return f"{entries}.orValue({{}}).map(k, k.size() + bytes({entries}.value()[k]).size(){scale}).sum()"
@@ -468,20 +452,25 @@ def _annotations_size(thing: str) -> str:
     return _bytes_in(f"{thing}.metadata.?annotations")
 
 
-def _size_limit(what: str, kib: int, size: Callable[[str], str], *, changes: str) -> Validation:
-    """Keeps half of a limit of the API server free for the parents. The size is computed only if `changes` is true."""
-    grows = f"[{size('object')}].exists(total, total > {kib * 1024} && total > {size('oldObject')})"
-    return Validation(
-        expression=_unless_unbound(f"{changes} && {grows} && ({IS_MANAGER} || !variables.overwrites)"),
-        message=f"the object is protected, and only its parent can grow its {what} beyond {kib} KiB",
-        explain=(
-            "variables.what + ' is protected by ' + variables.holder"
-            f" + ', which needs space for its own changes: keep the {what} within {kib} KiB, or use another object'"
-        ),
-    )
+def _grows(size: Callable[[str], str], kib: int) -> str:
+    return f"[{size('object')}].exists(total, total > {kib * 1024} && total > {size('oldObject')})"
 
 
-_SIZE_LIMITS = (
-    _size_limit("data", 512, _data_size, changes=f"{_HAS_DATA} && !({BODY_KEPT})"),
-    _size_limit("annotations", 128, _annotations_size, changes=f"!({same('annotations')})"),
+_DATA_KIB = 512
+_ANNOTATIONS_KIB = 128
+"""Half of each limit of the API server stays free for the parents."""
+
+_FILLS_DATA = f"({_HAS_DATA} && !({BODY_KEPT}) && {_grows(_data_size, _DATA_KIB)})"
+_FILLS_ANNOTATIONS = f"(!({same('annotations')}) && {_grows(_annotations_size, _ANNOTATIONS_KIB)})"
+_FREEZES = f"{_BECOMES_IMMUTABLE} || (({_FILLS_DATA} || {_FILLS_ANNOTATIONS}) && ({IS_MANAGER} || !variables.overwrites))"
+_UNBOUND = f"({IS_MANAGER} ? !{IS_RESTRICTED} || variables.guards.size() == 0 : variables.binding.size() == 0)"
+_FREEZING = Validation(
+    expression=f"variables.ending || !variables.wasHeld || object == null || {_UNBOUND} || !({_FREEZES}) || {_ADMINISTERS}",
+    message="the object is protected, and its parent could not update it if it were immutable or full",
+    explain=(
+        f"variables.what + ' is protected by ' + variables.holder + ({_BECOMES_IMMUTABLE}"
+        " ? ', which could not update an immutable object: leave the field immutable unset'"
+        f" : ', which needs space for its own changes: keep the ' + ({_FILLS_DATA} ? 'data within {_DATA_KIB}'"
+        f" : 'annotations within {_ANNOTATIONS_KIB}') + ' KiB, or use another object')"
+    ),
 )

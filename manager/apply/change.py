@@ -27,7 +27,7 @@ from manager.inspect.inputs import copyhold_objects
 from manager.inspect.planner import Planner
 from manager.inspect.rbac import rbac, takes
 from manager.kube.resources import SERVICE_ACCOUNTS
-from policy.apply.field_managers import kept_keys
+from policy.apply.field_managers import kept_keys, removed_keys
 from policy.apply.grants import Objects, belongs_to, gained, interim_roles, is_elsewhere, is_generated
 from policy.apply.ordering import Order, in_order, predecessors
 from policy.plan.messages.failures import some
@@ -143,7 +143,7 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     before = UserView(session.planner_for(parents).reader, pending=pending)
     planner = replace(planner, given=GivenObjects([write.key for write in changed], before))
     shown = await forecast(planner, parents, session.planner_for(parents))
-    change = Change(parents, objects, roles, shown, planner, list(_kept_key_warnings(planned)))
+    change = Change(parents, objects, roles, shown, planner, list(_key_warnings(planned)))
     _check_specs(change)
     check_order(change.forecast, changed)
     in_teams = {write.key for write in roles.writes if is_elsewhere(write.key)}  # their failure stops nothing
@@ -185,8 +185,10 @@ async def _file_write(session: Session, planner: Planner, files: Folder, item: F
     return Write(resource, item.manifest, live, changes=live is None or after != live), after or {}
 
 
-def _kept_key_warnings(planned: Sequence[tuple[Write, Manifest]]) -> Iterator[str]:
+def _key_warnings(planned: Sequence[tuple[Write, Manifest]]) -> Iterator[str]:
     for write, after in planned:
+        if write.live and (keys := removed_keys(write.live, after)):
+            yield f"{write.key} loses {some(keys, 10)}: to keep a key, add it to the file"
         if keys := kept_keys(after, write.manifest):
             command = f"kubectl edit secret {write.key.name} -n {write.key.namespace}"
             yield f"{write.key} keeps {some(keys)}, which another client has written: to remove a key, run `{command}`"

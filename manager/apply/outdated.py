@@ -36,8 +36,9 @@ async def check_forecast(session: Session, planner: Planner, parents: Sequence[P
 
 
 def _losses(planned: Forecast) -> set[tuple[Key, str, str]]:
-    """The key, the UID and the verb. Data that needs a certain order of the writes counts too."""
+    """The key, the UID and the verb. Data counts too if it needs an order of the writes, or if its fate is unknown."""
     losses = {(risk.key, "", str(risk.order and sorted(map(sorted, risk.order)))) for _, risk in planned.risks}
+    losses |= {(key, "", "") for report in planned.unknown for key in report.data}
     for target in (each for report in planned.reports for each in report.targets):
         live = target.decision.item.live
         if live is not None and (target.outcome.verb in _LOSSES or target.outcome.recreates):

@@ -13,7 +13,7 @@ from apis.values import value_class
 from manager.kube.finalizers import set_finalizers
 from manager.kube.interfaces import Cluster, Resource
 from manager.kube.resources import RBAC_RESOURCES
-from policy.apply.field_managers import FIELD_MANAGER, as_applied, entries_before_apply
+from policy.apply.field_managers import FIELD_MANAGER, LAST_APPLIED_MANAGER, as_applied, entries_before_apply, last_applied_patch
 from policy.apply.planned_state import check_as_planned
 from policy.rbac.generated import FINALIZER
 from policy.rbac.permissions import BINDINGS
@@ -71,7 +71,10 @@ async def apply(cluster: Cluster, write: Write, *, is_bound: bool = True) -> Man
         # The resourceVersion alone would let the apply create an object that was deleted meanwhile.
         return await send(cluster, write, version=live["metadata"]["resourceVersion"], uid=live["metadata"]["uid"])
 
-    return await retried(attempt)
+    applied = await retried(attempt)
+    if patch := last_applied_patch(applied):
+        return await cluster.merge_patch(write.resource, key.namespace, key.name, patch, manager=LAST_APPLIED_MANAGER)
+    return applied
 
 
 async def read_as_planned(cluster: Cluster, resource: Resource, key: Key, planned: Manifest | None) -> Manifest | None:

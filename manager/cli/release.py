@@ -56,8 +56,9 @@ def release(
 ) -> int:
     """Unlock an object whose parent no longer exists.
 
-    The command removes that parent's labels and annotations, and keeps the content of the object. KIND is a kind, a plural or a
-    short name, as in kubectl. Add .GROUP if it is ambiguous. The request uses your credentials, so the audit log shows your name.
+    The command removes that parent's labels and annotations, and keeps the content of the object. Only what a permit has changed
+    in an existing object is undone. KIND is a kind, a plural or a short name, as in kubectl. Add .GROUP if it is ambiguous. The
+    request uses your credentials, so the audit log shows your name.
 
     \b
     Examples:
@@ -93,8 +94,12 @@ def release(
 
 async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str, *, force: bool, yes: bool) -> int:
     from apis.meta import Ref
+    from apis.reasons import Reason
+    from manager.install.permits import end_exceptions
     from manager.install.release import check_parents, free, is_endangered, library_owners, living, whoami
     from manager.kube.restmapper import resolve_kind
+    from policy.ssa.origin import display_title
+    from policy.ssa.permit_marks import permit_marks
 
     resource = await resolve_kind(cluster, kind)
     if resource.namespaced and not namespace:
@@ -117,9 +122,16 @@ async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str
     if not uids:
         click.echo(f"{title}: nothing to remove")
         return 0
+    key = Ref.of(found).key
+    for permit in (each for each in permit_marks(key, found["metadata"]) if each.uid in uids and each.has_record):
+        click.echo(plain(f"{title}: removing the fields of {display_title(permit.title)}, and putting back the earlier values"))
     if not confirm("Remove them?", yes=yes):
         return 2
-    endangered = await is_endangered(cluster, resource, Ref.of(found).key, held.dead)
+    for failure in await end_exceptions(cluster, resource, found, uids):
+        if failure.problem.reason != Reason.UNRESOLVED:  # a second run needs the record
+            raise failure.problem
+        say(f"copyhold: warning: {title} keeps the permit's values, which cannot be undone: edit or recreate the object")
+    endangered = await is_endangered(cluster, resource, key, held.dead)
     await free(cluster, await whoami(cluster), resource, place, name, uids, lambda uid: uid not in uids, labels_orphan=endangered)
     click.echo(f"{title}: released")
     return 0

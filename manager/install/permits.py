@@ -5,9 +5,9 @@ revokes what is left with the administrator's permissions, and records that in t
 """
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
-from datetime import datetime
+from datetime import UTC, datetime
 from functools import partial
 from time import monotonic
 
@@ -21,6 +21,7 @@ from manager.install.release import MAX_ATTEMPTS, living
 from manager.install.search import search
 from manager.install.uninstall import POLL_INTERVAL, Tell, UninstallFailure, every, served_resource, targets_of
 from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Resource
 from manager.kube.retries import retry_on
 from manager.permits.controller.revoke import empty
 from manager.permits.signing.keys import Keyring
@@ -35,7 +36,7 @@ from policy.plan.decide import Decision, Item, Owner, Verb, decide
 from policy.removal.left_behind import release_command
 from policy.removal.leftovers import decide_leftover
 from policy.ssa.ownership import observe
-from policy.ssa.permit_marks import permit_marks
+from policy.ssa.permit_marks import PermitMarks, permit_marks
 
 MESSAGE = "Copyhold was uninstalled"
 NOT_SEARCHED = "a deleted permit may have targets of this kind: fix the cause, or add --keep-permits if no permit has applied it"
@@ -101,13 +102,35 @@ async def _revoke_leftovers(cluster: ApiCluster, options: ExecuteOptions, namesp
     found = await search(cluster, wanted=_names_permit)
     failures = [UninstallFailure(what, problem.reworded(f"{problem}; {NOT_SEARCHED}")) for what, problem in found.failures]
     for resource, manifest in found.objects:
-        ref, metadata = Ref.of(manifest), manifest["metadata"]
-        record = Record(ref, resource.plural, not resource.namespaced, "", "", uid=metadata["uid"])
-        ended = sorted((replace(one, until="") for one in permit_marks(ref.key, metadata)), key=lambda one: not one.created)
-        for permit in ended:
-            owner = Owner(permit.manager, permit.uid, "", temporary=True, itself=True)
-            rule = partial(decide_leftover, permit=permit, deleted=ended, now=options.now(), controller_namespace=namespace)
-            failures += await _revoke(cluster, options, owner, record, rule)
+        permits = permit_marks(Ref.of(manifest).key, manifest["metadata"])
+        failures += await _end_now(cluster, options, resource, manifest, permits, namespace)
+    return failures
+
+
+async def end_exceptions(
+    cluster: ApiCluster, resource: Resource, manifest: Manifest, uids: Collection[str]
+) -> list[UninstallFailure]:
+    """Put back the earlier values of those permits among the `uids` that have recorded any, and return the failures."""
+    permits = permit_marks(Ref.of(manifest).key, manifest["metadata"])
+    chosen = (permit for permit in permits if permit.uid in uids and permit.has_record)
+    return await _end_now(cluster, ExecuteOptions(cluster, partial(datetime.now, UTC)), resource, manifest, chosen)
+
+
+async def _end_now(
+    cluster: ApiCluster,
+    options: ExecuteOptions,
+    resource: Resource,
+    manifest: Manifest,
+    permits: Iterable[PermitMarks],
+    namespace: str = "",
+) -> list[UninstallFailure]:
+    record = Record(Ref.of(manifest), resource.plural, not resource.namespaced, "", "", uid=manifest["metadata"]["uid"])
+    ended = sorted((replace(one, until="") for one in permits), key=lambda one: not one.created)
+    failures = []
+    for permit in ended:
+        owner = Owner(permit.manager, permit.uid, "", temporary=True, itself=True)
+        rule = partial(decide_leftover, permit=permit, deleted=ended, now=options.now(), controller_namespace=namespace)
+        failures += await _revoke(cluster, options, owner, record, rule)
     return failures
 
 
@@ -131,7 +154,7 @@ async def _attempt(cluster: ApiCluster, options: ExecuteOptions, owner: Owner, r
     if found is None:
         return
     live = observe(found)
-    decision = rule(Item(key, None, live, record))
+    decision = rule(Item(key, None, live, record, held=() if record.created else live.others(owner.manager)))
     if decision.verb == Verb.CONFLICT:
         raise Blocked(decision.reason, f"{decision.message} with: {release_command(key)}")
     if decision.writes and (problem := (await execute_one(options, owner, decision)).problem) is not None:

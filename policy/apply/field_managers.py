@@ -1,5 +1,7 @@
 """How `copyhold apply` shares an object with kubectl and with GitOps tools."""
 
+import orjson
+
 from apis.meta import Manifest
 from policy.kube.argocd import application_of
 from policy.ssa.baseline_values import value_at, with_values
@@ -13,6 +15,10 @@ from policy.ssa.writers import clients, without_marks
 FIELD_MANAGER = "kubectl"
 """Users can then alternate between both commands. Only for this name does the server update kubectl's annotation."""
 
+LAST_APPLIED_MANAGER = "kubectl-last-applied"
+"""As in kubectl's own migration, another field manager keeps the annotation for a later client-side apply."""
+
+_CREATOR = "kubectl-create"
 _CLIENT_SIDE = "kubectl-client-side-apply"
 _ANNOTATION = frozenset({(*ANNOTATIONS, f"f:{LAST_APPLIED}")})
 _TOOLS = {
@@ -52,12 +58,20 @@ def _dropped(live: Manifest, manifest: Manifest) -> Fields:
 
     The client that has created the object may still own them. That would keep them in a server-side apply.
     """
-    previous = fields_of(*filter(_is_own, entries_of(live)))
-    previous |= {("f:data", f"f:{key}") for key in last_applied(live).get("stringData") or ()}
     appliers = (entry for entry in entries_of(live) if entry.get("operation") == "Apply" and not _is_own(entry))
-    left = without_marks(previous) - with_ancestors(fields_of(*appliers)) - _ANNOTATION
+    left = without_marks(_previous(live, manifest)) - with_ancestors(fields_of(*appliers)) - _ANNOTATION
     left -= rendered(left, normalise(manifest))
     return frozenset(field for field in left if field[-1].startswith("k:") or not isinstance(value_at(live, field), dict))
+
+
+def _previous(live: Manifest, manifest: Manifest) -> Fields:
+    """The fields of the previous file. Before the first apply of a `stringData`, that is the one of `kubectl create`."""
+    applied = fields_of(*filter(_is_own, entries_of(live)))
+    last = last_applied(live)
+    if applied or last or not (_is_secret(manifest) and manifest.get("stringData")):
+        return applied.union(("f:data", f"f:{key}") for key in last.get("stringData") or ())
+    created = fields_of(*(entry for entry in entries_of(live) if entry.get("manager") == _CREATOR))
+    return frozenset(field for field in created if field[0] == "f:data")
 
 
 def entries_before_apply(live: Manifest, manifest: Manifest) -> Entries | None:
@@ -77,15 +91,32 @@ def entries_before_apply(live: Manifest, manifest: Manifest) -> Entries | None:
         taken |= moved
         if moved != fields:  # this also turns `stringData` into `data`, where the API server looks for owners
             entries.append(entry | {"fieldsV1": as_tree(fields - moved)})
-    # As in kubectl's own migration, another field manager keeps the annotation for a later client-side apply.
-    entries = granted(entries, own | {"manager": "kubectl-last-applied"}, as_tree(taken & _ANNOTATION))
+    entries = granted(entries, own | {"manager": LAST_APPLIED_MANAGER}, as_tree(taken & _ANNOTATION))
     return granted(entries, own, as_tree(taken - _ANNOTATION)) if taken else None
+
+
+def last_applied_patch(applied: Manifest) -> Manifest | None:
+    """The patch that removes the preconditions of an apply from kubectl's annotation. A client-side apply would fail on them."""
+    last = last_applied(applied)
+    if "resourceVersion" not in last.get("metadata", ()):
+        return None
+    text = orjson.dumps(as_applied(last), option=orjson.OPT_SORT_KEYS | orjson.OPT_APPEND_NEWLINE).decode()
+    return {"metadata": {"uid": applied["metadata"]["uid"], "annotations": {LAST_APPLIED: text}}}
+
+
+def removed_keys(live: Manifest, after: Manifest) -> list[str]:
+    """The keys that a Secret loses."""
+    return sorted((live.get("data") or {}).keys() - (after.get("data") or {}).keys()) if _is_secret(live) else []
 
 
 def kept_keys(after: Manifest, manifest: Manifest) -> list[str]:
     """The keys of a Secret that its file lacks, and that stay. A file without keys leaves all of them to other clients."""
-    stated = normalise(manifest).get("data") if (manifest["apiVersion"], manifest["kind"]) == ("v1", "Secret") else None
+    stated = normalise(manifest).get("data") if _is_secret(manifest) else None
     return sorted((after.get("data") or {}).keys() - stated.keys()) if stated else []
+
+
+def _is_secret(manifest: Manifest) -> bool:
+    return (manifest["apiVersion"], manifest["kind"]) == ("v1", "Secret")
 
 
 def _is_own(entry: Manifest) -> bool:

@@ -32,6 +32,9 @@ class Outcome(NamedTuple):
     needs_confirmation: bool = False
 
 
+CORDONED = Outcome(State.NEEDS_USER, "it is cordoned, so nothing is applied or pruned: set spec.cordoned: false")
+
+
 def argument(parent: Parent) -> str:
     """The parent as an argument of kubectl and of `copyhold delete`."""
     word = next(iter(parent.kind.short_names), "") if parent.traits.has_groups else ""
@@ -53,8 +56,9 @@ def outcome_of(parent: Parent) -> Outcome:
     progress = Progress.of(parent.status)
     if ready["status"] == "True":
         has_newer_sources = has_rollout and progress.backlog.superseded
-        cordon = "; it is cordoned, so nothing is applied or pruned" if parent.cordoned else ""
-        return Outcome(State.WORKING) if parent.deleting or has_newer_sources else Outcome(State.READY, message + cordon)
+        if parent.deleting or has_newer_sources:
+            return Outcome(State.WORKING)
+        return CORDONED if parent.cordoned else Outcome(State.READY, message)
     if reason == Reason.CORDONED or (has_rollout and user_step(progress, parent)):
         return Outcome(State.NEEDS_USER, message)
     if reason == Reason.DEPENDENCY_NOT_READY:

@@ -61,7 +61,7 @@ def read_permission(key: Key, plural: str) -> Manifest:
 
 
 def _shown(value: Any) -> str:
-    return cut(value if isinstance(value, str) else orjson.dumps(value).decode(), LONGEST_VALUE)
+    return cut(value if value and isinstance(value, str) else orjson.dumps(value).decode(), LONGEST_VALUE)
 
 
 def lost_values(row: Manifest) -> list[str]:

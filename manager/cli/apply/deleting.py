@@ -67,7 +67,7 @@ async def _delete(session: Session, named: list[Parent], removal: Removal, optio
         if await session.read(parent) is None:
             code = await _delete_roles(session, parent, own, removal) or code
         elif is_left_to_controller:
-            say(f"copyhold: note: the controller deletes the generated roles of {parent} after that parent")
+            say(f"copyhold: note: the controller deletes the generated roles of {parent} later; a second run verifies that")
         else:
             say(f"copyhold: note: {parent} keeps its generated roles until this command finds it deleted")
     return code

@@ -1,5 +1,6 @@
 """Opens the cluster and reads the files in the same way as `copyhold plan`."""
 
+from asyncio import CancelledError
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager, contextmanager
 
@@ -8,7 +9,7 @@ from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from manager.apply.session import Session
 from manager.cli.apply.options import Options
-from manager.cli.common import connect
+from manager.cli.common import connect, say
 from manager.cli.plan_sources import PlanSources, looking, read_objects, with_custom_namespaces
 from manager.dryrun.manifests import Found
 from manager.inspect.rbac import takes
@@ -55,6 +56,9 @@ def repeatable() -> Iterator[None]:
         yield
     except Problem as problem:
         problem.add_note("the change may be incomplete: run the command again to continue")
+        raise
+    except CancelledError:  # Ctrl-C
+        say("copyhold: the controller continues with what is written: run the command again to complete the change")
         raise
 
 

@@ -37,6 +37,8 @@ def forecast_lines(forecast: Forecast, *, verbose: bool = False) -> Iterator[Pla
     for report in forecast.unknown:
         yield PlanLine(str(report.parent), "bold")
         yield row("warning", f"the plan cannot show which targets are created or deleted: {report.problem}", "yellow")
+        for key in sorted(report.data):
+            yield row("warning", f"{key} is deleted with its data if it is no longer rendered", "red")
     if forecast.reports or forecast.unknown:
         yield PlanLine("")
 

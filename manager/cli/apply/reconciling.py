@@ -8,7 +8,7 @@ from manager.cli.apply.inputs import named_parent, opened
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import exit_code, say_next_step, show_outcome
 from policy.agenda.requests import gets_answers, takes_requests
-from policy.apply.progress import Outcome, State
+from policy.apply.progress import CORDONED, State
 
 
 async def reconcile_parent(name: str, options: Options) -> int:
@@ -23,7 +23,7 @@ async def reconcile_parent(name: str, options: Options) -> int:
         _check_controller(parent)
 
         if parent.cordoned and not parent.deleting:
-            outcome = Outcome(State.NEEDS_USER, "it is cordoned, so nothing is applied or pruned: set spec.cordoned: false")
+            outcome = CORDONED
         else:
             (outcome,) = await reconcile(session, [parent], options.timeout, show_outcome)
         goal = State.DELETED if parent.deleting else State.READY

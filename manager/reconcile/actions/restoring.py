@@ -40,7 +40,7 @@ async def restore(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
 def _unrestored(decision: Decision, problem: Invalid) -> Blocked:
     """A release would remove the fields, such as a limit. The permit therefore keeps them, and reports that."""
     fields = f" because of {some(sorted(problem.fields))}" if isinstance(problem, Rejected) and problem.fields else ""
-    by_hand = f"run `{release_command(decision.key)} --force` and edit the object"
+    by_hand = f"run `{release_command(decision.key)} --force`, and then edit or recreate the object"
     message = f"the API server rejects the earlier values{fields}: undo the change that needs the permit's values, or {by_hand}"
     return Blocked(Reason.UNRESOLVED, message)
 

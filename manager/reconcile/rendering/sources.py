@@ -139,7 +139,8 @@ class Inputs:
         with _with_field_path(place):
             items = await self.read(source, unit.key if follows else "", watched, newest=newest, local=local)
         if (source, place) not in self._screened:
-            self._screened[source, place] = self._screen(items, subject.group, query, watched, place, purpose)
+            named = source if copied else watched  # all units share the source of a copy, also the one that contains it
+            self._screened[source, place] = self._screen(items, subject.group, query, named, place, purpose)
         screened = self._screened[source, place]
         self.bases.note(subject, purpose, namespace, screened.items)
 

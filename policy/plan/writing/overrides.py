@@ -157,7 +157,7 @@ def before_end(item: Item, owner: Owner, found: Manifest) -> Manifest:
     if mine is None:
         return found
     found = with_restored_owners(found, mine)
-    return without_later_owners(found, mine, item.held) if _is_guarded(item, owner) else found
+    return without_later_owners(found, mine, _other_parents(item)) if _is_guarded(item, owner, mine) else found
 
 
 def may_insist(decision: Decision, owner: Owner) -> bool:
@@ -172,12 +172,17 @@ def may_insist(decision: Decision, owner: Owner) -> bool:
 def removals_before_end(item: Item, owner: Owner, found: Manifest) -> list[Manifest]:
     """The patch that removes what a permit has added to a protected target. A user could apply it before the release."""
     mine = summarize(found).held_by(owner.manager)
-    if mine is None or not _is_guarded(item, owner):
+    if mine is None or not _is_guarded(item, owner, mine):
         return []
-    ending = without_marks(ending_fields(with_restored_owners(found, mine), mine, item.held))
+    ending = without_marks(ending_fields(with_restored_owners(found, mine), mine, _other_parents(item)))
     removable = (field for field in ending if field[-1].startswith("k:") or not isinstance(value_at(found, field), dict))
     return differences(found, with_values(found, dict.fromkeys(sorted(removable))))
 
 
-def _is_guarded(item: Item, owner: Owner) -> bool:
-    return not owner.local and any(hold.protects for hold in item.held)
+def _is_guarded(item: Item, owner: Owner, mine: Holding) -> bool:
+    """Whether a user could have got the permit's fields only by applying their present values."""
+    return mine.protects or (not owner.local and any(hold.protects for hold in item.held))
+
+
+def _other_parents(item: Item) -> tuple[Holding, ...]:
+    return (*item.held, *item.above)

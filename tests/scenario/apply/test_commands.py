@@ -142,7 +142,12 @@ def test_a_tenant_needs_only_the_role_admin_in_its_namespaces(stage, admin, tmp_
     assert "a second plan follows" in alice.run(f"apply --yes -n {home}", parent)
     stage.read(config_map("a", None, other))
     assert "is Ready" in alice.run(f"reconcile tr/{stage.name('app')} -n {home}")
-    assert "2 to remove" in alice.run(f"delete tr/{stage.name('app')} --yes -n {home}")
+    with_data = parent | {"spec": parent["spec"] | {"resources": [{"targets": [A, CLAIM]}]}}
+    alice.run(f"apply --yes -n {home}", with_data)
+    assert f"{other}/data is deleted with its data" in alice.run(f"apply --dry-run -n {home}", parent)
+    for space in (home, other):
+        stage.api.merge_patch(ref("v1", CLAIM["kind"], "data", space), {"metadata": {"finalizers": None}})
+    assert "4 to remove" in alice.run(f"delete tr/{stage.name('app')} --yes -n {home}")
     assert generated(stage) == []
 
 
@@ -272,8 +277,8 @@ def test_a_relabelled_namespace_keeps_its_data(stage, admin, impatient):
     assert "spec.cordoned" in admin.run("apply --yes", *files("c", "c"), code=1)
     assert stage.read(ref("v1", "Namespace", space))["metadata"]["labels"][stage.mark] == "b"
     with impatient:
-        admin.run("apply --yes", *files("b", "a", "b", cordoned=True), code=None)
-        admin.run("apply --yes", *files("c", "c", cordoned=True), code=None)
+        admin.run("apply --yes", *files("b", "a", "b", cordoned=True), code=3)
+        admin.run("apply --yes", *files("c", "c", cordoned=True), code=3)
     assert stage.read(ref("v1", "Namespace", space))["metadata"]["labels"][stage.mark] == "c"
     stage.catch_up()
     admin.run("apply --yes", *files("c", "c"))

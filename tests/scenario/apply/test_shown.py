@@ -10,7 +10,7 @@ from manager.cli.commands import main
 from tests.scenario.apply.user import parent_of
 from tests.scenario.test_plan_waits import edited
 from tests.support.api import ref
-from tests.support.stage import config_map, group
+from tests.support.stage import VERSION, config_map, group
 from tests.support.user_plans import CLAIM, copies, kubeconfig_of
 
 pytestmark = pytest.mark.e2e
@@ -135,3 +135,18 @@ def test_a_release_does_what_its_plan_says(stage, admin, own, merged, part, said
     assert left in str(stage.read(live).get(part))
     assert said in output
     assert ("are not restored" in output) == ("keeps" not in said)
+
+
+def test_a_copy_has_one_lineage_whichever_namespace_is_rendered_first(stage, admin):
+    tenant = stage.tenant()
+    home, other = (stage.namespace(word, tenant) for word in ("dev", "prod"))
+    stage.manager()
+    copy = {"namespacedItems": [{"apiVersion": "v1", "kind": "ConfigMap", "name": "source", "as": "copy"}]}
+    lineages = set()
+    for space in (home, other):
+        spec = {"serviceAccount": {"name": "app"}, "resources": [copy | {"namespaceNames": {"include": [space]}}]}
+        parent = ref(VERSION, "TenantResource", stage.name("app"), home) | {"spec": spec}
+        admin.run("apply --yes", parent, config_map("source", {"a": "1"}, home))
+        annotations = stage.read(config_map("copy", None, space))["metadata"]["annotations"]
+        lineages |= {value for key, value in annotations.items() if key.startswith("lineage.")}
+    assert len(lineages) == 1

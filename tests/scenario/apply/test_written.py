@@ -48,17 +48,26 @@ def test_a_key_that_leaves_string_data_leaves_every_copy(stage, admin, run_kubec
     parent = parent_of(stage, space, resources=[{"namespaceNames": {"include": [space]}, "namespacedItems": [query]}])
     if tool != "copyhold":
         run_kubectl(tool, source | both)
-    if tool == "create":
-        assert "keeps password" in admin.run("apply --dry-run", parent, source | one)
-    admin.run("apply --yes", parent, *([] if "apply" in tool else [source | both]))
+    admin.run("apply --yes", parent, *([source | both] if tool == "copyhold" else []))
     stage.api.merge_patch(source, {"stringData": {"token": "hunter222"}}).expect(200)
 
     output = admin.run("apply --yes", parent, source | one)
     assert "1 to apply" in output
+    assert "loses password" in output
     assert "keeps token" in output
     assert "hunter222" not in output
     for place in (stage.home, space):
         stage.becomes(ref("v1", "Secret", "db", place), lambda live: sorted(live["data"]) == ["token", "user"])
+
+
+@pytest.mark.essential
+def test_kubectl_can_apply_after_the_command(stage, admin, run_kubectl):
+    space = stage.namespace("team")
+    stage.manager()
+    for target in (A, B):
+        run_kubectl("apply", parent_of(stage, space, A, resyncPeriod="17m"))
+        admin.run("apply --yes", parent_of(stage, space, target))
+        assert stage.read(parent_of(stage, space))["spec"].get("resyncPeriod") != "17m"
 
 
 class Claims:

@@ -294,3 +294,16 @@ def test_the_values_of_a_client_that_replaces_the_object_stay(permits, level):
     stage.becomes(settings, lambda live: "trace" in live["data"])
     expire(permits, permit)
     assert stage.read(settings)["data"] == {"level": level}
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+@pytest.mark.parametrize("local", [False, True], ids=["global", "local"])
+def test_a_tenant_cannot_keep_an_added_field_that_only_the_permit_protects(permits, local):
+    stage = permits.stage
+    stage.api.apply(quota(permits.home, pods="10", secrets="5"), manager="helm").expect(201)
+    stage.manager(permits=True)
+    permit = given(permits, offer(permits, quota(services="9", secrets="5"), local=local))
+    stage.api.apply(quota(permits.home, services="9"), manager="tenant").expect(200)
+    expire(permits, permit)
+    assert limits(permits) == {"pods": "10", "secrets": "5"}

@@ -12,9 +12,10 @@ from tests.scenario.permits.test_follow_up_targets import ends
 
 
 @pytest.mark.e2e
+@pytest.mark.essential
 def test_the_refusal_names_a_command_that_works_without_the_controller(permits, server, tmp_path):
     it, stage = Baseline(permits), permits.stage
-    permit = given(permits, it.template)
+    permit = given(permits, it.offer("both", pods="50", services="9"))
     it.reports("Overridden")
     it.manager.stop()
     permits.webhook.stop()
@@ -24,7 +25,7 @@ def test_the_refusal_names_a_command_that_works_without_the_controller(permits, 
         [command] = re.findall(r"If the controller is down, [^`]*`copyhold ([^`]+)`", refusal)
         result = CliRunner().invoke(main, [*command.split(), "--yes", f"--kubeconfig={server.kubeconfig(tmp_path / 'config')}"])
         assert result.exit_code == 0, result.output
-        stage.api.merge_patch(it.quota, restore).expect(200)
+        assert stage.read(it.quota)["spec"] == restore["spec"]
     finally:
         permits.webhook.start()
 
