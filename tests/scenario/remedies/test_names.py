@@ -27,6 +27,7 @@ OTHER_FLAGS = {
     "--field-selector",
     "--for",
     "--ignore-not-found",
+    "--no-hooks",
     "--replicas",
     "--server-side",
     "--show-managed-fields",
