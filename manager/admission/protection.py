@@ -436,16 +436,15 @@ _BECOMES_IMMUTABLE = f"({_HAS_DATA} && object.?immutable.orValue(false) && !oldO
 _ADMINISTERS = f"(!{IS_MANAGER} && variables.platform.size() == 0 && {MAY_DELETE_RECORDS})"
 
 
-def _bytes_in(entries: str, *, scale: str = "") -> str:
+def _bytes_in(entries: str) -> str:
     """CEL: the size of the keys and values of an optional map. `size()` of a string would count characters."""
-    return f"{entries}.orValue({{}}).map(k, k.size() + bytes({entries}.value()[k]).size(){scale}).sum()"
+    return f"{entries}.orValue({{}}).map(k, k.size() + bytes({entries}.value()[k]).size()).sum()"
 
 
 def _data_size(thing: str) -> str:
-    decoded = " * 3 / 4"
-    secret = _bytes_in(f"{thing}.?data", scale=decoded)
-    config_map = f"{_bytes_in(f'{thing}.?data')} + {_bytes_in(f'{thing}.?binaryData', scale=decoded)}"
-    return f"(request.kind.kind == 'Secret' ? {secret} : {config_map})"
+    """The `data` of a Secret and the `binaryData` of a ConfigMap are in base64."""
+    data = f"{_bytes_in(f'{thing}.?data')} * (request.kind.kind == 'Secret' ? 3 : 4)"
+    return f"({data} + {_bytes_in(f'{thing}.?binaryData')} * 3) / 4"
 
 
 def _annotations_size(thing: str) -> str:
@@ -460,9 +459,12 @@ _DATA_KIB = 512
 _ANNOTATIONS_KIB = 128
 """Half of each limit of the API server stays free for the parents."""
 
-_FILLS_DATA = f"({_HAS_DATA} && !({BODY_KEPT}) && {_grows(_data_size, _DATA_KIB)})"
-_FILLS_ANNOTATIONS = f"(!({same('annotations')}) && {_grows(_annotations_size, _ANNOTATIONS_KIB)})"
-_FREEZES = f"{_BECOMES_IMMUTABLE} || (({_FILLS_DATA} || {_FILLS_ANNOTATIONS}) && ({IS_MANAGER} || !variables.overwrites))"
+_CHANGES_DATA = "(object.?data != oldObject.?data || object.?binaryData != oldObject.?binaryData)"
+_FILLS_DATA = f"({_HAS_DATA} && {_CHANGES_DATA} && {_grows(_data_size, _DATA_KIB)})"
+_CHANGES_ANNOTATIONS = "object.metadata.?annotations != oldObject.metadata.?annotations"
+_FILLS_ANNOTATIONS = f"({_CHANGES_ANNOTATIONS} && {_grows(_annotations_size, _ANNOTATIONS_KIB)})"
+_RESTORES = f"(!{IS_MANAGER} && {NAMES_NEW_RESTORE} && {MAY_WRITE_RECORDS})"
+_FREEZES = f"{_BECOMES_IMMUTABLE} || (({_FILLS_DATA} || {_FILLS_ANNOTATIONS}) && !{_RESTORES})"
 _UNBOUND = f"({IS_MANAGER} ? !{IS_RESTRICTED} || variables.guards.size() == 0 : variables.binding.size() == 0)"
 _FREEZING = Validation(
     expression=f"variables.ending || !variables.wasHeld || object == null || {_UNBOUND} || !({_FREEZES}) || {_ADMINISTERS}",

@@ -8,7 +8,7 @@ from weakref import WeakValueDictionary
 import orjson
 
 from apis.meta import ORPHANED, Key, Manifest
-from apis.problems import Blocked, Invalid, Stale
+from apis.problems import Blocked, Invalid, Stale, TooLarge
 from apis.reasons import Reason
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.actions.restoring import restore
@@ -72,11 +72,11 @@ async def remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
 
 
 async def _remove_added_fields(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
-    """Release a permit's restored target in one patch, so that it keeps the permit's labels as long as it has the fields."""
+    """Release a permit's target without its managedFields entry. One patch removes the fields and the labels together."""
     found = await read(options.cluster, owner, decision)
     check_unchanged(decision, found)
     unresolved = Blocked(Reason.UNRESOLVED, f"{UNKNOWN_FIELDS} with: {release_command(decision.key)}")
-    operations = removal_patch(found, owner.parent)
+    operations = removal_patch(before_end(decision.item, owner, found), owner.parent)
     if operations is None:
         raise unresolved
 
@@ -92,13 +92,17 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     if not owner.temporary:
         return await _release(options, owner, decision)
     async with _ENDING.setdefault((id(options.cluster), decision.key), asyncio.Lock()):
-        return await _release(options, owner, decision)
+        try:
+            return await _release(options, owner, decision)
+        except TooLarge:  # a user has filled the object, so the end must not need any space
+            return await _remove_added_fields(options, owner, replace(decision, insists=True))
 
 
 async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     if decision.reason == Reason.RESTORED:
         return await _remove_added_fields(options, owner, decision)
     decision = await reclaim(options.cluster, owner, decision) or decision
+    was_held = decision.item.live is not None and decision.item.live.held_by(owner.manager) is not None
     if owner.temporary:
         decision = await restore(options.cluster, owner, decision)
     if decision.insists:
@@ -119,6 +123,8 @@ async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) ->
     record = decision.item.record
     assert live is not None  # noqa: S101 - only existing objects are released
     assert record is not None  # noqa: S101 - and only recorded ones
+    if owner.temporary and was_held and live.held_by(owner.manager) is None:
+        raise TooLarge(Reason.INVALID, f"{decision.key}: the API server has dropped its managedFields to store it")
     body = identity_only(record.ref, live.uid, version_for(decision))
     try:
         applied = await options.cluster.apply(

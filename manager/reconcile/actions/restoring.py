@@ -5,7 +5,7 @@ from dataclasses import replace
 import orjson
 
 from apis.meta import Manifest
-from apis.problems import Blocked, Invalid, Rejected
+from apis.problems import Blocked, Invalid, Rejected, TooLarge
 from apis.reasons import Reason
 from manager.kube.interfaces import Cluster
 from manager.reconcile.applying.ssa import actor_for, check_unchanged, patch, proof_for, read, resource_for, version_for
@@ -31,6 +31,8 @@ async def restore(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
         if mine := live.held_by(owner.manager):
             operations = restoring_patch(decision.item, await _read_unchanged(cluster, owner, decision), mine)
             decision = await patch(cluster, owner, decision, operations) or decision
+    except TooLarge:
+        raise
     except Invalid as problem:
         if decision.key[:2] != _CLAIM:  # a claim cannot shrink, and its size cannot be released either
             raise _unrestored(decision, problem) from None  # the server's message may quote the content

@@ -307,3 +307,32 @@ def test_a_tenant_cannot_keep_an_added_field_that_only_the_permit_protects(permi
     stage.api.apply(quota(permits.home, services="9"), manager="tenant").expect(200)
     expire(permits, permit)
     assert limits(permits) == {"pods": "10", "secrets": "5"}
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("server", [REAL], indirect=True)
+@pytest.mark.parametrize("writer", ["kubectl", "parent"])
+def test_a_tenant_that_fills_the_object_to_the_limit_of_etcd_prolongs_nothing(permits, writer):
+    it, stage = Baseline(permits), permits.stage
+    settings = config_map("settings", {"level": "long" * 500}, permits.home)
+    if writer == "parent":
+        it.render(settings)
+        stage.ready(it.parent)
+    else:
+        stage.create(settings)
+    permit = given(permits, offer(permits, config_map("settings", {"level": "all", "trace": "on"})))
+
+    def fill(size):
+        names = (f"{'a' * 60}.{'b' * 60}.{'c' * 60}.example.com/n{number:05}" for number in range(size))
+        return stage.api.merge_patch(settings, {"metadata": {"finalizers": list(names)}}).status == 200
+
+    size = 0
+    for step in (2**power for power in range(12, -1, -1)):
+        size += step * fill(size + step)
+    assert 1000 < size < 8191
+    try:
+        expire(permits, permit)
+        data = stage.read(settings)["data"]
+        assert data == settings["data"]
+    finally:
+        fill(0)
