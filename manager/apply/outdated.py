@@ -39,10 +39,10 @@ def _losses(planned: Forecast) -> set[tuple[Key, str, str]]:
     """The key, the UID and the verb. Data counts too if it needs an order of the writes, or if its fate is unknown."""
     losses = {(risk.key, "", str(risk.order and sorted(map(sorted, risk.order)))) for _, risk in planned.risks}
     losses |= {(key, "", "") for report in planned.unknown for key in report.data}
-    for target in (each for report in planned.reports for each in report.targets):
+    for target in (each.outcome for report in planned.reports for each in report.targets):
         live = target.decision.item.live
-        if live is not None and (target.outcome.verb in _LOSSES or target.outcome.recreates):
-            losses.add((target.decision.key, live.uid, target.outcome.verb))
+        if live is not None and (target.verb in _LOSSES or target.recreates):
+            losses.add((target.decision.key, live.uid, target.verb))
         if claims := target.claims:
             losses |= {(Key("", "PersistentVolumeClaim", claims.namespace, name), "", "") for name in claims.names}
     return losses

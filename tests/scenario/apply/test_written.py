@@ -129,6 +129,20 @@ def test_nothing_is_written_after_an_edit_during_the_question(stage, admin, comm
     assert ("theirs" in output.partition("now also affects")[2]) == (edit == "add_claim" and command != "source")
 
 
+def test_a_claim_that_enters_a_namespace_during_the_question_stops_its_removal(stage, admin):
+    space = stage.name("made")
+    stage.manager()
+    policy = {"confirmDeletion": True}
+    admin.run("apply --yes", parent_of(stage, stage.home, ref("v1", "Namespace", space), policy=policy))
+
+    def answer(*_question, **_options):
+        return stage.create(CLAIM | {"metadata": {"name": "orders", "namespace": space}})
+
+    with patch.object(applying, "ask", answer):
+        output = admin.run("apply", parent_of(stage, stage.home, A), code=1)
+    assert f"now also affects PersistentVolumeClaim {space}/orders" in output
+
+
 @contextmanager
 def at_write(number, before=None):
     """Call `before` ahead of one write of the command. Without it, the write loses its response. Yields all written names."""
