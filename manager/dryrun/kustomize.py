@@ -11,6 +11,8 @@ from manager.dryrun.files import decode, parse_one, read_text
 NAMES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 
 _HEADER = {"apiVersion": "kustomize.config.k8s.io/v1beta1", "kind": "Kustomization"}
+_WITHOUT_EFFECT = ("metadata", "sortOptions")
+"""These fields change no object, and the commands choose their own order."""
 
 
 def kustomizations_in(folder: Path) -> list[Path]:
@@ -25,7 +27,8 @@ def listed_files(folder: Path) -> list[Path] | None:
     if others or not isinstance(fields, dict):
         return None
     names = fields.get("resources")
-    if _HEADER | fields != _HEADER | {"resources": names} or not isinstance(names, list):
+    stated = {name: value for name, value in fields.items() if name not in _WITHOUT_EFFECT}
+    if _HEADER | stated != _HEADER | {"resources": names} or not isinstance(names, list):
         return None
     files = [folder / str(name) for name in names]
     if not all(each.is_file() and each.resolve().is_relative_to(folder.resolve()) for each in files):

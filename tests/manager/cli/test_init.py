@@ -52,10 +52,10 @@ def test_the_examples_are_listed(tmp_path: Path) -> None:
 @each
 @pytest.mark.sampled(4)
 def test_every_example_is_planned_rendered_and_loaded_without_options(tmp_path: Path, name: str) -> None:
-    """`ordered` starts with a conflict on purpose, and permits are not planned."""
+    """`ordered` starts with a conflict on purpose, and the kustomization of a permit's example lists no parent."""
     call("init", tmp_path, "--example", name)
-    planned = 1 if name == "ordered" else 0 if name.startswith("permit-") else 2
-    assert [call(command, "-f", tmp_path).exit_code for command in ("plan", "render")] == [planned, 0]
+    codes = [1, 0] if name == "ordered" else [1, 1] if name.startswith("permit-") else [2, 0]
+    assert [call(command, "-f", tmp_path).exit_code for command in ("plan", "render")] == codes
     assert sorted(map(str, load([str(tmp_path)]).setup.objects)) == sorted(map(str, setup(tmp_path).objects))
 
 
