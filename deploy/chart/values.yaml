@@ -149,7 +149,8 @@ permits:
   - apiGroup: rbac.authorization.k8s.io
     resources: [roles, rolebindings, clusterroles, clusterrolebindings]
   # Grants the controller the verb `bind`. Without it, only the permit's ServiceAccount can empty a binding that a finalizer blocks.
-  # The verb allows privilege escalation, so it is never granted if `impersonation` is limited.
+  # Also lets the controller end a permit's changes to a Namespace, ResourceQuota, LimitRange or NetworkPolicy itself.
+  # Both allow privilege escalation, so they are never granted if `impersonation` is limited.
   bind: true
   # The built-in roles (view, edit, admin) that include each permit role. With an empty list, you bind the role yourself.
   roles:

@@ -72,6 +72,7 @@ def test_limited_impersonation_allows_only_the_configured_service_accounts(helm:
     rendered = helm.rendered(values)
     assert granted(rendered, "impersonate", "serviceaccounts") == {f"{HOME}/copyhold", *allowed}
     assert granted(rendered, "bind", "clusterroles") == set()
+    assert granted(rendered, "patch", "namespaces") == set()
 
 
 @pytest.mark.soak

@@ -16,7 +16,7 @@
 {{- if hasKey . "rules" }}
 {{- $rules := include "copyhold.rules" (list $.Values.permits.kinds (list "get" "patch" "delete")) | fromYamlArray }}
 {{- if and $.Values.permits.bind (not $limited) }}
-{{- $rules = append $rules (last .rules) }}
+{{- $rules = concat $rules (rest .rules) }}
 {{- end }}
 {{- $_ := set . "rules" $rules }}
 {{- end }}

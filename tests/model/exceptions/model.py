@@ -25,16 +25,12 @@ CLIENTS = {"helm": ("3", "4"), "kubectl": ("6", "7")}
 
 @dataclass
 class World:
-    """`applied` is the last spec that the parent has applied. `permits` tells for each limit whether its permit protects.
-
-    `overdue` has the limits whose permits have ended, and wait for their ServiceAccount's binding.
-    """
+    """`applied` is the last spec that the parent has applied. `permits` tells for each limit whether its permit protects."""
 
     parent: str = "whole"
     rendered: dict = field(default_factory=lambda: {"pods": "10"})
     applied: dict = field(default_factory=lambda: {"pods": "10"})
     permits: dict = field(default_factory=dict)
-    overdue: set = field(default_factory=set)
     overlapping: bool = False
     cordoned: bool = False
     force: bool = False
@@ -42,7 +38,6 @@ class World:
     lost: bool = False
 
     def perform(self, kind, name="", value=""):
-        before = set(self.permits)
         if kind == "start":
             self.parent = name
         elif kind == "set":
@@ -56,13 +51,12 @@ class World:
         elif kind == "lapse":
             self.permits = {}
         self.overlapping = bool(self.permits) and kind != "pass" and (self.overlapping or kind == "extend")
-        self.overdue = (self.overdue | before) - set(self.permits) if self.lost and self.parent == "none" else set()
         if not self.cordoned:
             self.applied = self.rendered
 
     @property
     def overridden(self):
-        return self.overdue | set(self.permits)
+        return set(self.permits)
 
     @property
     def of_parent(self):

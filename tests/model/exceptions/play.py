@@ -131,14 +131,11 @@ class Play:
         return [limits(each) for each in seen]
 
     def _await_ends(self):
-        """Only a permit on an object without a parent may wait for its binding."""
         for name in self.active.keys() - self.world.permits.keys():
             self.ending += self.active.pop(name)
-        waits = self.world.lost and not self.parent
-        reason = "RevocationIncomplete" if waits else "Expired"
         for permit in self.ending:
-            self._until(permit, lambda live: said(live)[0] == reason)
-        self.ending = self.ending if waits else []
+            self._until(permit, lambda live: said(live)[0] == "Expired")
+        self.ending = []
         self._rest_writer()
 
     def _await_parent(self):

@@ -1,7 +1,5 @@
 """An exception ends although its runner or the runner's roles are deleted, as by a prune in Git."""
 
-import re
-
 import pytest
 
 from apis.intent import Identity
@@ -38,7 +36,8 @@ class HandWritten:
         self.permits, stage = permits, permits.stage
         self.runner = stage.service_account("weak")
         kinds, verbs = ["resourcequotas", "configmaps", "podtemplates"], ["get", "create", "patch", "delete"]
-        stage.grant(self.runner, [{"apiGroups": [""], "resources": kinds, "verbs": verbs}])
+        kinds += ["limitranges", "namespaces", "networkpolicies"]
+        stage.grant(self.runner, [{"apiGroups": ["", "networking.k8s.io"], "resources": kinds, "verbs": verbs}])
         self.binding = stage.made[-1]
         account = {"name": "weak"} | ({} if local else {"namespace": permits.home})
         make = permits.template if local else permits.global_template
@@ -48,6 +47,13 @@ class HandWritten:
         for each in (self.template, self.binding, ref("v1", "ServiceAccount", "weak", self.permits.home)):
             self.permits.stage.delete(each)
         eventually(lambda: not may_patch(self.permits, self.runner))
+
+    def is_ended_by(self, controller, permit):
+        self.prune()
+        expire(self.permits, permit)
+        notes = [each.note for each in controller.told if each.reason == "RemovedByManager"]
+        assert notes
+        assert all(note.endswith("the controller revoked it itself") for note in notes)
 
     def fails_to_end(self, permit):
         self.prune()
@@ -108,16 +114,20 @@ def test_a_kind_that_the_controller_may_not_read_is_released_or_reported(permits
     if has_parent:
         weak.prune()
         expire(permits, permit)
-        assert it.stage.read(original)["metadata"]["labels"]["level"] == "low"
     else:
-        assert "create it, and grant it get on podtemplates" in weak.fails_to_end(permit)
+        message = weak.fails_to_end(permit)
+        assert f"ServiceAccount {permits.home}/weak does not exist: create it, and grant it get on podtemplates" in message
+        rule = {"apiGroups": [""], "resources": ["podtemplates"], "verbs": ["get", "patch"]}
+        it.stage.grant(it.stage.service_account("weak"), [rule], permits.home)
+        permit_ends(permits, permit)
+    assert it.stage.read(original)["metadata"]["labels"]["level"] == "low"
 
 
 def test_the_service_account_of_a_parent_serves_no_local_permit(permits):
-    Baseline(permits, protect=False)
+    it = Baseline(permits, protect=False)
     weak = HandWritten(permits, group(quota(secrets="7"), policy=FORCED), local=True)
-    weak.fails_to_end(given(permits, weak.template))
-    assert limits(permits) == {"pods": "10", "secrets": "7"}
+    weak.is_ended_by(it.manager, given(permits, weak.template))
+    assert limits(permits) == {"pods": "10"}
 
 
 def test_the_service_account_of_a_parent_deletes_nothing(permits):
@@ -131,7 +141,7 @@ def test_the_service_account_of_a_parent_deletes_nothing(permits):
 
 
 @pytest.mark.essential
-def test_without_a_parent_in_the_inventory_the_permit_names_the_missing_permissions(permits):
+def test_a_forged_label_gives_no_use_of_the_service_account_of_a_parent(permits):
     stage = permits.stage
     it = Baseline(permits)
     it.render(config_map("other"))
@@ -141,15 +151,36 @@ def test_without_a_parent_in_the_inventory_the_permit_names_the_missing_permissi
     forged["metadata"]["labels"] = {f"parent.copyhold.dev/{uid}": "adopted"}
     stage.api.apply(forged, manager=f"copyhold.dev/globaltenantresource/{uid}").expect(200)
     weak = HandWritten(permits, group(quota(**RAISED), policy=FORCED | {"protect": False}))
-    message = weak.fails_to_end(permit := given(permits, weak.template))
-    assert limits(permits) == HELM | RAISED
-
-    assert f"ServiceAccount {permits.home}/weak does not exist: create it, and grant it" in message
-    verbs, resource = re.search(r"grant it (.*) on (\w+) with a RoleBinding", message).groups()
-    rule = {"apiGroups": [""], "resources": [resource], "verbs": re.split(", | and ", verbs)}
-    stage.grant(stage.service_account("weak"), [rule], permits.home)
-    permit_ends(permits, permit)
+    weak.is_ended_by(it.manager, given(permits, weak.template))
     assert limits(permits) == HELM
+
+
+@pytest.mark.essential
+def test_the_controller_ends_an_exception_on_the_objects_of_helm(permits):
+    def objects(level, pods, cpu, types):
+        limit = {"limits": [{"type": "Pod", "max": {"cpu": cpu}}]}
+        policy = {"podSelector": {}, "policyTypes": types}
+        return [
+            ref("v1", "Namespace", permits.home) | {"metadata": {"name": permits.home, "labels": {ENFORCE: level}}},
+            quota(permits.home, pods=pods),
+            ref("v1", "LimitRange", "pods", permits.home) | {"spec": limit},
+            ref("networking.k8s.io/v1", "NetworkPolicy", "deny", permits.home) | {"spec": policy},
+        ]
+
+    def content():
+        return [(live["metadata"].get("labels"), live["spec"]) for live in map(stage.read, strict)]
+
+    stage = permits.stage
+    strict = objects("restricted", "10", "1", ["Ingress", "Egress"])
+    for each in strict:
+        stage.api.apply(each, manager="helm").expect(200, 201)
+    before = content()
+    manager = stage.manager(permits=True)
+    weak = HandWritten(permits, group(*objects("privileged", "50", "8", ["Ingress"]), policy=FORCED))
+    permit = given(permits, weak.template)
+    assert all(now != earlier for now, earlier in zip(content(), before, strict=True))
+    weak.is_ended_by(manager, permit)
+    assert content() == before
 
 
 class Folder:
