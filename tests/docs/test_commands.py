@@ -42,11 +42,15 @@ def test_readme_has_commands() -> None:
 
 @pytest.fixture
 def environment(kubectl: Path, tmp_path: Path) -> dict[str, str]:
-    """A reader's environment, with kubectl and copyhold in PATH and an empty home directory."""
+    """A reader's environment, with kubectl and copyhold in PATH and an empty home directory.
+
+    `make` uses the virtual environment of the tests, and must not install another checkout into it.
+    """
     home = tmp_path / "home"
     home.mkdir()
     path = os.pathsep.join([str(Path(sys.executable).parent), str(kubectl.parent), "/usr/local/bin", "/usr/bin", "/bin"])
-    return {"PATH": path, "HOME": str(home), "VENV": str(Path(sys.executable).parents[1]), "KUBE_EDITOR": "true"}
+    make = {"VENV": str(Path(sys.executable).parents[1]), "MAKEFLAGS": "READY="}
+    return {"PATH": path, "HOME": str(home), "KUBE_EDITOR": "true"} | make
 
 
 @pytest.mark.e2e
