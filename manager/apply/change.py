@@ -27,7 +27,7 @@ from manager.inspect.inputs import copyhold_objects
 from manager.inspect.planner import Planner
 from manager.inspect.rbac import rbac, takes
 from manager.kube.resources import SERVICE_ACCOUNTS
-from policy.apply.field_managers import kept_keys, removed_keys
+from policy.apply.field_managers import kept_keys, removed_keys, replaces_created_keys
 from policy.apply.grants import Objects, belongs_to, gained, interim_roles, is_elsewhere, is_generated
 from policy.apply.ordering import Order, in_order, predecessors
 from policy.plan.messages.failures import some
@@ -115,8 +115,11 @@ def offering_skip() -> Iterator[None]:
         raise
 
 
-async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope | None, *, force: bool) -> Change:
-    """Plan and check all writes. Without a `scope`, no roles are generated. Writes nothing, and raises a Problem."""
+async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope | None, *, force: bool, asks: bool) -> Change:
+    """Plan and check all writes. Without a `scope`, no roles are generated. Writes nothing, and raises a Problem.
+
+    `asks` says whether a user will read the plan and answer.
+    """
     parents = parents_in(found)
     if scope is not None:
         found = [item for item in found if not _is_earlier_output(item.manifest, parents)]
@@ -125,6 +128,8 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     planned = [await _file_write(session, planner, files, item) for item in found]
     objects = [write for write, _ in planned if write.changes or await may_write(session.cluster, write)]
     changed = [write for write in objects if write.changes]
+    if not force and not asks:
+        _check_created_keys(planned)
     if not force:
         await check_new_accounts(session, planner, parents)
     with offering_skip():
@@ -183,6 +188,19 @@ async def _file_write(session: Session, planner: Planner, files: Folder, item: F
     if terminating(live):
         raise Blocked(Reason.TERMINATING, f"{ref} is being deleted: run the command again when the deletion is complete")
     return Write(resource, item.manifest, live, changes=live is None or after != live), after or {}
+
+
+def _check_created_keys(planned: Sequence[tuple[Write, Manifest]]) -> None:
+    """Raise if a Secret would lose keys that may never have been in a file."""
+    for write, after in planned:
+        if write.live and replaces_created_keys(write.live, write.manifest) and (keys := removed_keys(write.live, after)):
+            raise Blocked(
+                Reason.FOREIGN,
+                f"{write.key} would lose {some(keys, 10)}, which `kubectl create` has written: "
+                "to remove these keys, run the command without --yes, or add --force; "
+                "to keep them, add them to the file, "
+                "or apply this Secret once with `kubectl apply --server-side --force-conflicts`",
+            )
 
 
 def _key_warnings(planned: Sequence[tuple[Write, Manifest]]) -> Iterator[str]:

@@ -66,12 +66,17 @@ def _dropped(live: Manifest, manifest: Manifest) -> Fields:
 
 def _previous(live: Manifest, manifest: Manifest) -> Fields:
     """The fields of the previous file. Before the first apply of a `stringData`, that is the one of `kubectl create`."""
+    if replaces_created_keys(live, manifest):
+        created = fields_of(*(entry for entry in entries_of(live) if entry.get("manager") == _CREATOR))
+        return frozenset(field for field in created if field[0] == "f:data")
     applied = fields_of(*filter(_is_own, entries_of(live)))
-    last = last_applied(live)
-    if applied or last or not (_is_secret(manifest) and manifest.get("stringData")):
-        return applied.union(("f:data", f"f:{key}") for key in last.get("stringData") or ())
-    created = fields_of(*(entry for entry in entries_of(live) if entry.get("manager") == _CREATOR))
-    return frozenset(field for field in created if field[0] == "f:data")
+    return applied.union(("f:data", f"f:{key}") for key in last_applied(live).get("stringData") or ())
+
+
+def replaces_created_keys(live: Manifest, manifest: Manifest) -> bool:
+    """Whether this is the first apply of a Secret's `stringData`. The server does not record if its keys came from a file."""
+    was_applied = any(map(_is_own, entries_of(live))) or bool(last_applied(live))
+    return _is_secret(manifest) and bool(manifest.get("stringData")) and not was_applied
 
 
 def entries_before_apply(live: Manifest, manifest: Manifest) -> Entries | None:

@@ -36,7 +36,8 @@ async def apply_objects(session: Session, found: Sequence[Found], options: Optio
     """Apply these objects, and return the exit code."""
     with Progress() as progress:
         progress("planning")
-        change = await plan_change(session, found, None if options.skip_rbac else RoleScope(options.scope), force=options.force)
+        scope = None if options.skip_rbac else RoleScope(options.scope)
+        change = await plan_change(session, found, scope, force=options.force, asks=not options.yes)
         final = change.roles.wanted
         if change.roles.live:
             planner = session.planner_for(change.parents, Folder(found))

@@ -64,7 +64,8 @@ def _own_options(command: Callable[..., None]) -> Callable[..., None]:
         click.option(
             "--force",
             is_flag=True,
-            help="Also change objects that Flux, Argo CD or Helm manages, and accept a ServiceAccount that a team can use.",
+            help="Also change objects that Flux, Argo CD or Helm manages, remove the keys of a Secret from `kubectl create`, "
+            "and accept a ServiceAccount that a team can use.",
         ),
         timeout_option(300, "How long to wait for the controller."),
     )

@@ -51,13 +51,38 @@ def test_a_key_that_leaves_string_data_leaves_every_copy(stage, admin, run_kubec
     admin.run("apply --yes", parent, *([source | both] if tool == "copyhold" else []))
     stage.api.merge_patch(source, {"stringData": {"token": "hunter222"}}).expect(200)
 
-    output = admin.run("apply --yes", parent, source | one)
+    output = admin.run("apply --yes --force" if tool == "create" else "apply --yes", parent, source | one)
     assert "1 to apply" in output
     assert "loses password" in output
     assert "keeps token" in output
     assert "hunter222" not in output
     for place in (stage.home, space):
         stage.becomes(ref("v1", "Secret", "db", place), lambda live: sorted(live["data"]) == ["token", "user"])
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("remedy", ["answer", "file", "kubectl"])
+def test_yes_alone_removes_no_key_that_may_never_have_been_in_a_file(stage, admin, run_kubectl, remedy):
+    space = stage.namespace("team")
+    stage.manager()
+    source = ref("v1", "Secret", "db", stage.home)
+    both, one = (source | {"stringData": each} for each in ({"user": "a", "password": "hunter222"}, {"user": "b"}))
+    parent = parent_of(stage, space, config_map("a"))
+    run_kubectl("create", both)
+    created = stage.read(source)
+
+    assert "would lose password" in admin.run("apply --yes", parent, one, code=1)
+    assert stage.read(source) == created
+    stage.api.get(parent).expect(404)
+
+    if remedy == "answer":
+        with patch.object(applying, "ask", return_value=True):
+            admin.run("apply", parent, one)
+    else:
+        if remedy == "kubectl":
+            run_kubectl("apply --server-side --force-conflicts", one)
+        admin.run("apply --yes", parent, both if remedy == "file" else one)
+    assert ("password" in stage.read(source)["data"]) == (remedy != "answer")
 
 
 @pytest.mark.essential
