@@ -9,13 +9,13 @@ from itertools import chain
 
 from apis import capsule
 from apis.intent import Family, Group, Intent, ScopeKind
-from apis.meta import TENANT_LABEL, Manifest
+from apis.meta import ACCOUNTS_NAMESPACE, TENANT_LABEL, Manifest
 from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import SHARED
 from apis.selector import Selector
 from apis.values import value_class
-from policy.accounts_namespace import is_accounts_namespace
+from policy.accounts_namespace import is_accounts_namespace, is_taken
 from policy.platforms import matches_any
 
 NAME_LABEL = "kubernetes.io/metadata.name"
@@ -264,13 +264,14 @@ def _tenants(intent: Intent, world: Tenancy) -> tuple[str, ...]:
     if intent.scope.home:
         tenant = world.owner.get(intent.scope.home)
         if tenant is None:
-            message = f"namespace {intent.scope.home} belongs to no Tenant: {_how_to_join(intent.scope.home, world)}"
+            message = f"namespace {intent.scope.home} belongs to no Tenant: {how_to_join(intent.scope.home, world)}"
             raise Blocked(Reason.NO_TENANT, f"{message}; {UNCLEAR}" if world.unclear else message)
         return (tenant,)
     return world.matching(intent.scope.tenants)
 
 
-def _how_to_join(namespace: str, world: Tenancy) -> str:
+def how_to_join(namespace: str, world: Tenancy) -> str:
+    """The remedy for a namespace without a Tenant."""
     if world.source is TenantSource.CAPSULE:
         return f"add it to a Capsule Tenant, so that it has {CAPSULE_MEMBER}"
     if namespace in world.namespaces and capsule.TENANT_LABEL in labels_of(world.namespaces[namespace]):
@@ -291,6 +292,12 @@ def _is_open(intent: Intent, world: Tenancy, name: str, reserved: frozenset[str]
 def needs_exact_name(intent: Intent, world: Tenancy, name: str) -> bool:
     """Whether a group must name a namespace to serve it. Template instances cannot do that, so the preset spares them."""
     return name.startswith(SYSTEM_PREFIX) or (intent.family is Family.NATIVE and world.preset_reserves(name))
+
+
+def reserved_namespaces(controller_namespace: str, world: Tenancy) -> frozenset[str]:
+    """The namespaces that no scope selects."""
+    own = frozenset({controller_namespace})
+    return own if is_taken(world.namespaces) else own | {ACCOUNTS_NAMESPACE}
 
 
 def is_reserved(name: str, reserved: frozenset[str]) -> bool:

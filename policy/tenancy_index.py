@@ -4,12 +4,24 @@ from bisect import bisect_left, insort
 from collections.abc import Iterable
 
 from apis import capsule
+from apis.copyhold.tenant import namespaces as selector_of
 from apis.meta import Manifest
+from apis.problems import Invalid
 from apis.selector import Selector
 from policy.accounts_namespace import is_accounts_namespace
 from policy.indexes import Index, Label, label_terms, selector_terms
 from policy.platforms import matches_any
 from policy.tenancy import SYSTEM_PREFIX, Tenancy, TenantSource, age, is_owned_by, labels_of, selects_tenant, terminating
+
+
+def tenant_selector(tenant: Manifest | None, source: TenantSource) -> Selector | None:
+    """The selector for the namespaces of a Tenant. None if it is deleted or invalid."""
+    if tenant and source is TenantSource.CAPSULE:
+        return Selector.of({capsule.TENANT_LABEL: tenant["metadata"]["name"]})
+    try:
+        return selector_of(tenant) if tenant else None
+    except Invalid:
+        return None  # the Tenant's status reports the error; nothing is pruned until it is fixed
 
 
 class TenancyIndex:

@@ -38,6 +38,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
     """Show which parent and template an object or one of its fields comes from.
 
     For a whole object, the command also shows what would remove it, and whether that needs a confirmation.
+    For a missing object, it shows which parent leaves out its namespace, or is held back.
     For a parent, it lists the targets. It writes nothing. KIND is a kind, a plural or a short name, as in kubectl.
     Add .GROUP if it is ambiguous. FIELD is a path such as .spec.ports[0].port, .spec.containers[name=web].image or
     .metadata.labels[example.com/team].
@@ -102,8 +103,10 @@ def lines(found: Explanation) -> Iterator[str]:
     if found.parent is not None:
         yield from _target_lines(found)
     yield from (_row("option", option) for option in found.options)
-    for omission in found.omissions:
-        yield _row("left out", located(omission.kind, omission.message))
+    if found.only_namespace:
+        yield _row("left out", f"all parents outside namespace {found.key.namespace}, because you may not list them")
+    else:
+        yield from (_row("left out", located(omission.kind, omission.message)) for omission in found.omissions)
 
 
 def _claim_lines(claim: ParentClaim, field: bool) -> Iterator[str]:
@@ -131,7 +134,7 @@ def _claim_lines(claim: ParentClaim, field: bool) -> Iterator[str]:
         yield _row("  frozen", "the object keeps its first content; the lines below show what would be rendered now")
     if claim.problem is not None:
         yield _row("  failed", f"{claim.problem.reason}: {claim.problem}")
-    elif record is not None and not claim.sources and not claim.deleting:
+    elif record is not None and not (claim.sources or claim.deleting or claim.is_unchecked):
         yield _row("  from", "nothing: the object is no longer rendered")
     for one in claim.influences:
         if not claim.renders and one.reach is Effect.NOT:

@@ -3,21 +3,18 @@
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
-from apis import capsule
-from apis.copyhold.tenant import namespaces as selector_of
 from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from apis.intent import Group, Intent, Scope, ScopeKind
 from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref, text_at
 from apis.problems import Invalid
-from apis.selector import Selector
 from policy.indexes import Index, Label, label_terms, selector_terms, tracked
 from policy.inventory import is_of_predecessor
 from policy.plan.dependencies import satisfies_dependents
 from policy.plan.upgrade import stalled_at_upgrade
 from policy.rbac.prune_roles import is_waiting
 from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of, terminating
-from policy.tenancy_index import TenancyIndex
+from policy.tenancy_index import TenancyIndex, tenant_selector
 
 
 @dataclass(slots=True)
@@ -60,7 +57,7 @@ class Cache:
         self.tenants = tenants = tracked(self.tenants)
         self.namespaces = namespaces = tracked(self.namespaces)
         for name in tenants.drain():
-            self._tenancy.put_tenant(name, tenants.get(name), _selector(tenants.get(name), self.tenant_source))
+            self._tenancy.put_tenant(name, tenants.get(name), tenant_selector(tenants.get(name), self.tenant_source))
         for name in namespaces.drain():
             self._tenancy.put_namespace(name, namespaces.get(name))
         return self._tenancy.snapshot(self.tenants_unknown)
@@ -206,15 +203,6 @@ class Cache:
                 ready[name] = satisfies(other)
                 waiting += graph[name]
         return graph, ready
-
-
-def _selector(tenant: Manifest | None, source: TenantSource) -> Selector | None:
-    if tenant and source is TenantSource.CAPSULE:
-        return Selector.of({capsule.TENANT_LABEL: tenant["metadata"]["name"]})
-    try:
-        return selector_of(tenant) if tenant else None
-    except Invalid:
-        return None  # the Tenant's status reports the error; nothing is pruned until it is fixed
 
 
 def _cached_intent(

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
+from apis.copyhold.globaltenantresource import KIND as GLOBAL
 from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.problems import Gone, Invalid, Problem
@@ -18,23 +19,29 @@ from apis.values import value_class
 from manager.controller.cache import Cache
 from manager.controller.inventories import Inventories
 from manager.dryrun.folder import Folder
+from manager.dryrun.user_reads import Unreadable
 from manager.inspect.gathering import gather
 from manager.inspect.influence import Effect, Influence, Probe, influences, render_target
-from manager.inspect.plan import Planner, acting, plan_context
+from manager.inspect.plan import Planner, acting, plan_context, select_parents
 from manager.inspect.plan_report import Omission
 from manager.inspect.removals import Removal, removal, removal_notes
 from manager.inspect.source_map import SourceLocation, locate
 from manager.kube.interfaces import ClusterReader, Resource
 from manager.kube.restmapper import the_one
 from manager.reconcile.planning.plan_context import PlanRequest, frozen_units
+from policy.findings.absence import absence
+from policy.findings.coverage import Coverage, Service, coverage
 from policy.overview.unlocking import unlocking_options
 from policy.plan.producers.causes import PARENT_DELETION, Cause, causes, withdrawn
 from policy.ssa.fields import Holder, Path, at, holders, steps
 from policy.ssa.masking import mask_targets
+from policy.ssa.origin import display_title, origins
 from policy.ssa.ownership import Holding, field_manager, is_library, library_title, observe
+from policy.tenancy import reserved_namespaces
 
 PERMIT_END = "the permit removes the target when it ends or is deleted, without a wait or a confirmation"
 PERMIT_RELEASE = "the permit releases its fields when it ends or is deleted, and the object stays"
+UNREADABLE_PARENT = "you may not read this parent, or it is deleted: to change the object, ask an administrator"
 
 
 @value_class
@@ -51,8 +58,9 @@ class ParentClaim:
     problem: Problem | None = None
     frozen: bool = False  # the target is no longer updated; the other fields show the current rendering
     deleting: bool = False
+    is_unchecked: bool = False  # the user lacks the permissions to render it
     removals: tuple[Removal, ...] = ()  # only for a whole object that the parent manages
-    notes: tuple[str, ...] = ()  # about its removal
+    notes: tuple[str, ...] = ()
 
 
 @value_class
@@ -79,6 +87,11 @@ class Explanation:
     omissions: tuple[Omission, ...] = ()
     options: tuple[str, ...] = ()  # the ways to change a protected object
 
+    @property
+    def only_namespace(self) -> bool:
+        """Whether the user may list neither the namespaces nor the platform's parents."""
+        return {"Namespace", str(GLOBAL)} <= {omission.kind for omission in self.omissions}
+
 
 async def explain(planner: Planner, word: str, namespace: str = "", field: str = "") -> Explanation:
     """Explain `KIND/NAME` or `KIND/NAMESPACE/NAME`, or one field of it.
@@ -89,16 +102,16 @@ async def explain(planner: Planner, word: str, namespace: str = "", field: str =
     planner.progress("reading parents, Templates and namespaces")
     omissions: list[Omission] = []
     planner = replace(planner, omit=omissions.append)
-    cache = await gather(planner.reader, planner.tenants, planner.omit, planner.platform)
+    cache = await gather(planner.reader, planner.tenants, planner.omit, planner.platform, key.namespace)
     asker = _Explainer(planner, cache, Inventories(planner.reader, cache), key, steps(field), is_partial=bool(omissions))
     live = await planner.reader.get(resource, key.namespace, key.name)
     claims = await asker.claims(live)
+    if not claims and (live is None or isinstance(planner.reader, Folder)):
+        attempts = await asker.attempts()
+        claims = [claim for _, claim in attempts if claim.sources]
+        if live is None and not claims:
+            raise await asker.absent(attempts)
     parent = next((one for one in cache.parents.values() if one.ref.key == key), None)
-    if live is None and not claims:
-        no_parent = "no parent that you may read" if omissions else "no parent"
-        raise Invalid(
-            Reason.ABSENT, f"{key}: does not exist, and {no_parent} renders it: correct the name, or the namespace (-n)"
-        )
     value = at(mask_targets([live])[0], asker.path) if live is not None and field else None
     if field and value is None and not any(map(_may_render, claims)):
         remedy = "correct the name; a key with dots needs brackets, as in .metadata.annotations[example.com/team]"
@@ -123,6 +136,8 @@ def _unlisted_claim(live: Manifest, hold: Holding, *, is_partial: bool) -> Paren
     """The claim of a parent that is not among the listed ones."""
     if is_library(hold.manager):
         return ParentClaim(f"{library_title(live, hold.manager)}, through the Python library", hold.mark)
+    if is_partial and (stated := next((each.title for each in origins(live["metadata"]) if each.parent == hold.parent), "")):
+        return ParentClaim(display_title(stated), hold.mark, notes=(UNREADABLE_PARENT,))
     title = "a parent that is deleted, or that you may not read" if is_partial else "a deleted parent"
     return ParentClaim(f"{title} ({hold.manager})", hold.mark)
 
@@ -157,10 +172,7 @@ class _Explainer:
     is_partial: bool  # the user may not read some kinds
 
     async def claims(self, live: Manifest | None) -> list[ParentClaim]:
-        """The claims of the parents that own or have recorded the target.
-
-        If there are none, the claims of the parents that would create it.
-        """
+        """The claims of the parents that own or have recorded the target."""
         held = {hold.parent: hold for hold in observe(live).holdings} if live is not None else {}
         parents = sorted(self.cache.parents.values(), key=lambda one: (str(one.kind), one.namespace, one.name))
         found = []
@@ -179,10 +191,43 @@ class _Explainer:
                 _unlisted_claim(live, held[uid], is_partial=self.is_partial)
                 for uid in sorted(held.keys() - self.cache.parents.keys())
             ]
-        if found or (live is not None and not isinstance(self.planner.reader, Folder)):
-            return found
-        makers = [await self._claim(parent, None, None) for parent in parents if not parent.traits.temporary]
-        return [claim for claim in makers if claim.sources]
+        return found
+
+    async def attempts(self) -> list[tuple[Parent, ParentClaim]]:
+        """Render the target with each parent."""
+        return [(parent, await self._claim(parent, None, None)) for parent in select_parents(self.cache.parents.values(), ())]
+
+    async def absent(self, attempts: Sequence[tuple[Parent, ParentClaim]]) -> Invalid:
+        """The error for an object that does not exist and is not rendered, with a note for each parent that may concern it."""
+        key = self.key
+        if key.namespace and key.namespace not in self.cache.namespaces and not self.is_partial:
+            return Invalid(Reason.ABSENT, f"{key}: the namespace does not exist: create it, or correct -n")
+
+        notes = [note for parent, claim in attempts if (note := await self._absence(parent, claim))]
+        no_parent = "no parent that you may read" if self.is_partial else "no parent"
+        unrelated = "" if notes else f", and {no_parent} renders it: correct the name, or the namespace (-n)"
+        problem = Invalid(Reason.ABSENT, f"{key}: does not exist{unrelated}")
+        for note in notes:
+            problem.add_note(note)
+        if self.is_partial:
+            problem.add_note("not checked: the parents that you may not list; an administrator can run this command for you")
+        return problem
+
+    async def _absence(self, parent: Parent, claim: ParentClaim) -> str:
+        found = self._coverage(parent)
+        is_selected = found is None or found.service is not Service.NOT_SELECTED
+        if is_selected and claim.problem is not None:
+            return f"{parent} cannot be rendered, so it may have the object: {claim.problem}"
+        if is_selected and claim.is_unchecked:
+            return f"{parent}: {claim.notes[0]}"
+        return absence(self.key, found, (await self.inventory.of(parent)).values()) if found else ""
+
+    def _coverage(self, parent: Parent) -> Coverage | None:
+        """None if the object has no namespace, or that is unknown."""
+        world = self.cache.tenancy
+        if self.key.namespace not in world.namespaces:
+            return None
+        return coverage(parent, self.key.namespace, world, reserved_namespaces(self.planner.accounts.manager_namespace, world))
 
     async def _claim(self, parent: Parent, hold: Holding | None, record: Record | None) -> ParentClaim:
         self.planner.progress(f"planning {parent}")
@@ -199,6 +244,8 @@ class _Explainer:
         try:
             desired, rendering = await render_target(probe)
         except Problem as problem:
+            if isinstance(problem, Unreadable) or (problem.reason == Reason.TENANTS_UNKNOWN and self.is_partial):
+                return replace(claim, is_unchecked=True, notes=(f"what it renders was not checked: {problem}",))
             return await self._with_removals(replace(claim, problem=problem), probe, ())
         frozen = unit in frozen_units(plan_ctx, parent, parent.intent())
         if desired is None:
@@ -213,6 +260,8 @@ class _Explainer:
             influences=tuple(await influences(probe, desired, rendering, self.path)),
             frozen=frozen,
         )
+        if record is None and parent.status and (found := self._coverage(parent)) and found.service is Service.HELD_BACK:
+            claim = replace(claim, notes=(f"held back: {found.cause}",))
         return await self._with_removals(claim, probe, causes(parent.intent(), desired, plan_ctx.tenancy, frozen=frozen))
 
     async def _with_removals(self, claim: ParentClaim, probe: Probe, found: Sequence[Cause]) -> ParentClaim:

@@ -11,6 +11,7 @@ from apis.problems import Forbidden, Problem
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.kube.resources import NAMESPACES
+from manager.overview.namespace_view import read_namespace
 from manager.web.overview import with_permissions
 from manager.web.page import Page
 from manager.web.subjects import read_subjects
@@ -36,15 +37,18 @@ async def choose(page: Page) -> web.Response:
 
 
 async def show(page: Page) -> web.Response:
-    """The findings, the exceptions, and the targets by their parent. A reload reads the targets again."""
+    """The findings, the parents, the exceptions, and the targets by their parent. A reload reads the targets again."""
     viewer, namespace = page.viewer, page.namespace
     key = namespace, "contents"
     if not page.is_refresh:
         viewer.forget(key)
+        viewer.forget((namespace, "view"))
     contents = await viewer.cached(key, partial(_read, viewer.cluster, namespace))
     subjects = await read_subjects(page, KINDS)
     exceptions = [each for each in contents.placements if each.overrides]
-    found = page.slice(findings(subjects.items, viewer.now(), namespace), "findings", 10)
+    view = await viewer.cached((namespace, "view"), partial(read_namespace, viewer.cluster, namespace))
+    coverages = view.coverages(subjects.items)
+    found = page.slice(findings(subjects.items, viewer.now(), namespace, coverages), "findings", 10)
     return page.render(
         "namespace",
         contents=contents,
@@ -53,6 +57,8 @@ async def show(page: Page) -> web.Response:
         parents={each.uid: each for each in subjects.items},
         gaps=subjects.gaps,
         selection=selection_of,
+        view=view,
+        coverages=page.slice(coverages, "parents", 20),
         found=found,
         rows=await with_permissions(page, found.shown),
     )

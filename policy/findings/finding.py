@@ -37,6 +37,7 @@ class Places:
 
     names: tuple[str, ...] = ()
     complete: bool = True
+    is_whole_parent: bool = False  # a namespace that the parent has yet to serve is affected too
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -17,7 +17,7 @@ class ListedTargets:
 
     def __init__(self, parent: Parent) -> None:
         self._parent = parent
-        self._has_all = "records" not in parent.status
+        self.has_all = "records" not in parent.status
 
     @cached_property
     def records(self) -> Collection[Record]:
@@ -27,19 +27,24 @@ class ListedTargets:
         except Blocked:  # the parent reports that in Ready, and it must not hide the other parents
             return ()
 
+    @property
+    def has_all_failures(self) -> bool:
+        """Whether every failed target is among the records."""
+        return self.has_all or len(self.records) < FAILED
+
     def everywhere(self) -> Places:
         """The places of a finding about the whole parent."""
-        return Places(namespaces_of(self.records), self._has_all and bool(self.records))
+        return Places(namespaces_of(self.records), self.has_all and bool(self.records), is_whole_parent=True)
 
     def places(self, failed: Collection[Record] = (), units: Collection[str] = ()) -> Places:
         """The namespaces of these targets and units. Without either, those of the whole parent."""
         if "" in units or not (failed or units):
             return self.everywhere()
-        complete = self._has_all or not failed or len(self.records) < FAILED
+        complete = not failed or self.has_all_failures
         if (self._parent.object.get("spec") or {}).get("scope") != ScopeKind.TENANT:
             return Places(tuple(sorted({*namespaces_of(failed), *units})), complete)
         of_tenants = [record for record in self.records if record.unit in units]
-        return Places(namespaces_of((*failed, *of_tenants)), complete and (self._has_all or not units))
+        return Places(namespaces_of((*failed, *of_tenants)), complete and (self.has_all or not units))
 
 
 def namespaces_of(records: Iterable[Record]) -> tuple[str, ...]:

@@ -7,7 +7,7 @@ from manager.cli.common import cluster_options, dry_run_option, failing_plainly,
 
 @click.command()
 @click.argument("name", required=False, default="", metavar="[KIND/NAME]")
-@click.option("-n", "--namespace", default="", metavar="NAME", help="Show only the findings that may affect this namespace.")
+@click.option("-n", "--namespace", default="", metavar="NAME", help="Show the parents of this namespace, and its findings.")
 @click.option("-A", "--all-namespaces", "everywhere", is_flag=True, help="Show the findings of all namespaces, as without -n.")
 @click.option("-w", "--watch", is_flag=True, help="Print the status again after each change, until you press Ctrl-C.")
 @click.option("-o", "--output", type=click.Choice(["text", "json"]), default="text", show_default=True, help="The output format.")

@@ -12,8 +12,10 @@ from apis.meta import Manifest
 from apis.values import value_class
 from manager.cli.common import NEEDS_USER
 from manager.overview.controller_health import ControllerHealth, Health
+from manager.overview.namespace_view import NamespaceView
 from manager.overview.subjects import Source
 from policy.findings.collect import findings
+from policy.findings.coverage import Coverage
 from policy.findings.finding import Finding, Urgency
 from policy.kube.timestamps import format_time
 
@@ -39,6 +41,8 @@ class Report:
     findings: Sequence[Finding]
     omissions: Sequence[Omission]
     now: datetime
+    namespace: NamespaceView | None = None
+    coverages: Sequence[Coverage] = ()
 
     @property
     def exit_code(self) -> int:
@@ -50,21 +54,43 @@ class Report:
     @property
     def document(self) -> Manifest:
         """The output of `-o json`."""
-        return {
+        document: Manifest = {
             "controller": asdict(self.controller),
             "checked": {f"{noun}s": count for noun, count in self.checked.items()},
             "findings": list(map(_document, self.findings)),
             "omitted": [{"kind": str(each.kind), "exceptNamespace": each.only} for each in self.omissions],
         }
+        return (
+            document if self.namespace is None else document | {"namespace": _namespace_document(self.namespace, self.coverages)}
+        )
 
 
-def report_of(controller: ControllerHealth, sources: Sequence[Source], namespace: str, now: datetime) -> Report:
+def report_of(
+    controller: ControllerHealth, sources: Sequence[Source], namespace: str, now: datetime, view: NamespaceView | None = None
+) -> Report:
     """The report for a namespace, or for all."""
     subjects = [subject for source in sources for subject in source.subjects]
     counts = Counter(_noun(subject.kind) for subject in subjects)
     omitted = (each for each in sources if each.listing is None or (each.namespace and not namespace and not each.name))
     omissions = [Omission(source.kind, source.namespace) for source in omitted]
-    return Report(controller, {noun: counts[noun] for noun in _NOUNS}, findings(subjects, now, namespace), omissions, now)
+    coverages = view.coverages(subjects) if view else []
+    found = findings(subjects, now, namespace, coverages)
+    return Report(controller, {noun: counts[noun] for noun in _NOUNS}, found, omissions, now, view, coverages)
+
+
+def _namespace_document(view: NamespaceView, coverages: Sequence[Coverage]) -> Manifest:
+    parents = [
+        {
+            "apiVersion": each.parent.kind.api_version,
+            "kind": each.parent.kind.kind,
+            "namespace": each.parent.namespace,
+            "name": each.parent.name,
+            "state": str(each.service),
+            "cause": each.text,
+        }
+        for each in coverages
+    ]
+    return {"name": view.name, "tenant": view.tenant, "notChecked": view.gap or view.note, "parents": parents}
 
 
 def _noun(kind: Kind) -> str:

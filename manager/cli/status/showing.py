@@ -18,6 +18,7 @@ from manager.common.frontends import report_retry
 from manager.kube.client import ApiCluster
 from manager.kube.clock import ServerTime
 from manager.overview.controller_health import read_health
+from manager.overview.namespace_view import read_namespace
 from manager.overview.subjects import Source, read_sources
 from policy.findings.collect import KINDS
 
@@ -78,7 +79,8 @@ def _readable(sources: list[Source], namespace: str) -> list[Source]:
 
 
 async def _report(cluster: ApiCluster, sources: list[Source], request: Request, now: datetime) -> Report:
-    return report_of(await read_health(cluster, now), sources, request.namespace, now)
+    view = await read_namespace(cluster, request.namespace) if request.namespace and not request.name else None
+    return report_of(await read_health(cluster, now), sources, request.namespace, now, view)
 
 
 async def _watch(cluster: ApiCluster, sources: list[Source], request: Request, now: ServerTime) -> None:

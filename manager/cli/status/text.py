@@ -1,14 +1,16 @@
 """Formats the report of `copyhold status` for a terminal of 100 columns."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 from textwrap import wrap
 
 from manager.cli.status.report import Report
 from manager.common.frontends import plain
 from manager.overview.controller_health import ControllerHealth, Health
+from manager.overview.namespace_view import NamespaceView
 from manager.permits.status import span
 from manager.transport.agent import VERSION
+from policy.findings.coverage import Coverage
 from policy.findings.finding import Action, Finding, Urgency
 from policy.plan.messages.failures import counted, some
 
@@ -32,11 +34,31 @@ def lines(report: Report, *, whole: bool) -> Iterator[Line]:
         kinds = ", ".join(sorted({omission.kind.kind for omission in report.omissions if omission.only == only}))
         place = f" outside namespace {only}" if only else ""
         yield from _wrapped(f"Left out, because you may not list them{place}: {kinds}", "yellow", first="")
+    if report.namespace is not None:
+        yield from _namespace(report.namespace, report.coverages)
     for finding in report.findings:
         yield "", ""
         yield from _finding(finding, report.now, whole=whole)
-    if not report.findings and report.controller.health is not Health.DOWN:
+    is_open = any(each.is_open for each in report.coverages) or bool(report.namespace and report.namespace.gap)
+    if not report.findings and not is_open and report.controller.health is not Health.DOWN:
         yield f"Nothing {'that you may read ' if report.omissions else ''}needs attention.", "green"
+
+
+def _namespace(view: NamespaceView, coverages: Sequence[Coverage]) -> Iterator[Line]:
+    if view.gap:
+        yield from _wrapped(f"Not checked: which parents select the namespace, because {view.gap}.", "yellow", first="")
+        return
+    membership = "" if view.world.unknown else f", of Tenant {view.tenant}" if view.tenant else ", of no Tenant"
+    yield "", ""
+    yield from _wrapped(f"Namespace {view.name}{membership}", "bold", first="")
+    if view.note:
+        yield from _wrapped(f"Note: {view.note}.", "yellow", first="  ", others="  ")
+    for each in coverages:
+        yield from _wrapped(str(each.parent), "yellow" if each.is_open else "", first=f"  {each.service:14}")
+        bar = f"{' ' * 16}| "
+        yield from _wrapped(each.text, "dim", first=bar, others=bar)
+    if not coverages:
+        yield "  No parent that you may read concerns it.", ""
 
 
 def _controller(controller: ControllerHealth) -> Iterator[Line]:

@@ -8,7 +8,7 @@ from typing import Protocol
 from apis import parts
 from apis.intent import NO_GROUP, Group, GroupRef, Intent
 from apis.kind import Parent
-from apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref
+from apis.meta import Key, Manifest, Ref
 from apis.problems import Problem
 from apis.record import Record
 from apis.values import value_class
@@ -22,10 +22,9 @@ from manager.reconcile.rendering.sources import Inputs
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from policy.account import Accounts
-from policy.accounts_namespace import is_taken
 from policy.plan.order import Plan
 from policy.removal.budget import Pruned
-from policy.tenancy import Tenancy, Unit
+from policy.tenancy import Tenancy, Unit, reserved_namespaces
 
 NO_UNIT = "-"
 """A name that no unit has. A partial reconcile of it only updates the hints and the progress in the status."""
@@ -93,8 +92,7 @@ class PlanContext:
     @property
     def reserved(self) -> frozenset[str]:
         """The namespaces that no scope selects."""
-        own = frozenset({self.accounts.manager_namespace})
-        return own if is_taken(self.tenancy.namespaces) else own | {ACCOUNTS_NAMESPACE}
+        return reserved_namespaces(self.accounts.manager_namespace, self.tenancy)
 
 
 @value_class

@@ -1,0 +1,84 @@
+"""Reads which parents select a namespace, as far as a user may read the namespaces and Tenants."""
+
+from collections.abc import Iterable, Sequence
+
+from apis.copyhold.tenant import KIND as TENANT
+from apis.kind import Parent
+from apis.meta import Manifest
+from apis.problems import Blocked, Forbidden, Gone, Invalid
+from apis.values import value_class
+from manager.kube.interfaces import ClusterReader
+from manager.kube.published_settings import controller_namespace, read_binding, read_settings
+from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
+from policy.account import Accounts
+from policy.findings.coverage import Coverage, coverages
+from policy.platforms import NO_PRESET
+from policy.published_settings import combine
+from policy.tenancy import Tenancy, TenantSource, reserved_namespaces
+from policy.tenancy_index import TenancyIndex, tenant_selector
+
+
+@value_class
+class NamespaceView:
+    """`gap` says why the parents cannot be compared with the namespace. `note` says what was assumed."""
+
+    name: str
+    world: Tenancy
+    reserved: frozenset[str] = frozenset()
+    gap: str = ""
+    note: str = ""
+
+    @property
+    def tenant(self) -> str:
+        """The name of its Tenant, or "" if it has none or that is unknown."""
+        return self.world.owner.get(self.name, "")
+
+    def coverages(self, subjects: Iterable[Parent]) -> list[Coverage]:
+        """What each parent does for the namespace."""
+        return [] if self.gap else coverages(subjects, self.name, self.world, self.reserved)
+
+
+async def read_namespace(reader: ClusterReader, name: str) -> NamespaceView:
+    """Raises Unavailable."""
+    try:
+        namespaces = await _namespaces(reader, name)
+    except Forbidden:
+        return NamespaceView(name, Tenancy({}, {}), gap=f"you may not get namespace {name}")
+    if not any(each["metadata"]["name"] == name for each in namespaces):
+        return NamespaceView(name, Tenancy({}, {}), gap=f"namespace {name} does not exist")
+
+    home, settings, note = Accounts().manager_namespace, {}, ""
+    try:
+        home = controller_namespace(await read_binding(reader))
+        settings = dict(combine(await read_settings(reader, home)).values)
+    except (Forbidden, Gone, Invalid):
+        note = "the controller's settings are unknown, so the defaults of --tenants and --platform are assumed"
+
+    source = settings.get("tenants", TenantSource.COPYHOLD)
+    tenants, unknown = await _tenants(reader, source)
+    index = TenancyIndex(source, settings.get("platform", NO_PRESET).reserved_namespaces)
+    for tenant in tenants:
+        index.put_tenant(tenant["metadata"]["name"], tenant, tenant_selector(tenant, source))
+    for namespace in namespaces:
+        index.put_namespace(namespace["metadata"]["name"], namespace)
+    world = index.snapshot(unknown)
+    return NamespaceView(name, world, reserved_namespaces(home, world), note=note)
+
+
+async def _namespaces(reader: ClusterReader, name: str) -> Sequence[Manifest]:
+    try:
+        return (await reader.list(NAMESPACES, metadata=True)).items
+    except Forbidden:  # a role in a namespace can allow getting that one
+        found = await reader.get(NAMESPACES, "", name, metadata=True)
+        return [found] if found else []
+
+
+async def _tenants(reader: ClusterReader, source: TenantSource) -> tuple[Sequence[Manifest], str]:
+    """The Tenants, or why they are unknown."""
+    try:
+        resource = CAPSULE_TENANTS if source is TenantSource.CAPSULE else await reader.resource(TENANT.api_version, TENANT.kind)
+        return (await reader.list(resource)).items, ""
+    except Forbidden:
+        return [], "you may not list Tenants"
+    except (Gone, Blocked) as problem:
+        return [], f"the Tenants cannot be listed: {problem}"

@@ -1,0 +1,94 @@
+"""Says why the scope or a group of a parent does not select a namespace. `policy.tenancy` decides that."""
+
+from collections.abc import Iterator, Mapping
+from fnmatch import fnmatchcase
+
+from apis.intent import Group, Intent, ScopeKind
+from apis.selector import Requirement, Selector
+from policy.plan.messages.failures import some
+from policy.tenancy import WITH_TENANTS, Tenancy, exact_names, how_to_join, labels_of, needs_exact_name, terminating
+
+_NO_SELECTOR = Selector()
+
+
+def scope_exclusion(intent: Intent, world: Tenancy, namespace: str, reserved: frozenset[str]) -> str:
+    """Why the scope leaves out an existing namespace. Empty if it does not, or if that depends on unknown Tenants."""
+    scope, manifest = intent.scope, world.namespaces[namespace]
+    if scope.kind == ScopeKind.NONE:
+        return ""
+    if scope.kind == ScopeKind.ALL_NAMESPACES and scope.home:
+        return "" if scope.home == namespace else f"it serves only its own namespace {scope.home}"
+    if terminating(manifest):
+        return "the namespace is being deleted"
+    if namespace in reserved:
+        return "the namespace is reserved for Copyhold"
+    if scope.kind not in WITH_TENANTS:
+        return _mismatch("spec.selector", scope.namespaces, "the namespace", labels_of(manifest))
+    return "" if world.unknown else _tenant_exclusion(intent, world, namespace)
+
+
+def _tenant_exclusion(intent: Intent, world: Tenancy, namespace: str) -> str:
+    home, tenant = intent.scope.home, world.owner.get(namespace)
+    if tenant is None:
+        return f"it serves only Tenants, and the namespace belongs to none: {how_to_join(namespace, world)}"
+    if home:
+        is_outside = home in world.namespaces and world.owner.get(home) != tenant
+        return f"it serves only the Tenant of namespace {home}, and this namespace belongs to {tenant}" if is_outside else ""
+    if terminating(world.tenants[tenant]):
+        return f"Tenant {tenant} is being deleted"
+    return _mismatch("spec.tenantSelector", intent.scope.tenants, f"Tenant {tenant}", labels_of(world.tenants[tenant]))
+
+
+def group_exclusions(intent: Intent, world: Tenancy, namespace: str) -> Iterator[tuple[Group, str]]:
+    """The groups that leave out a namespace of the scope, each with the cause."""
+    for index, group in enumerate(intent.groups):
+        place = group.place or f"spec.resources[{index}]"
+        labels = labels_of(world.namespaces[namespace])
+        cause = (
+            _name_mismatch(f"{place}.namespaceNames", group, namespace)
+            or _mismatch(f"{place}.namespaceSelector", group.namespace_selector, "the namespace", labels)
+            or _reservation(intent, world, place, group, namespace)
+        )
+        if cause:
+            yield group, cause
+
+
+def _name_mismatch(field: str, group: Group, namespace: str) -> str:
+    names = group.namespace_names
+    if names is None:
+        return ""
+    if excluding := [pattern for pattern in names.exclude if fnmatchcase(namespace, pattern)]:
+        return f"{field}.exclude has {some(excluding)}"
+    if names.include and not any(fnmatchcase(namespace, pattern) for pattern in names.include):
+        return f"{field}.include has only {some(names.include)}"
+    return ""
+
+
+def _reservation(intent: Intent, world: Tenancy, place: str, group: Group, namespace: str) -> str:
+    is_own_scope = intent.scope.kind == ScopeKind.ALL_NAMESPACES and intent.scope.home
+    if is_own_scope or not needs_exact_name(intent, world, namespace):
+        return ""
+    if intent.scope.home or intent.instance is not None:
+        return "the namespace is reserved, so only a GlobalTenantResource can serve it"
+    is_named = namespace in exact_names(group)
+    return "" if is_named else f"the namespace is reserved, and {place}.namespaceNames.include lacks its exact name"
+
+
+def _mismatch(field: str, selector: Selector | None, subject: str, labels: Mapping[str, str]) -> str:
+    unmet = [each for each in (selector or _NO_SELECTOR).requirements if not each.matches(labels)]
+    if not unmet:
+        return ""
+    actual = dict.fromkeys(f"{each.key}={labels[each.key]}" if each.key in labels else f"no label {each.key}" for each in unmet)
+    return f"{field} needs {' and '.join(map(_requirement, unmet))}, and {subject} has {' and '.join(actual)}"
+
+
+def _requirement(requirement: Requirement) -> str:
+    key, values = requirement.key, requirement.values
+    match requirement.operator:
+        case "In" | "NotIn" if len(values) == 1:
+            return f"{key}{'=' if requirement.operator == 'In' else '!='}{values[0]}"
+        case "Exists":
+            return f"the label {key}"
+        case "DoesNotExist":
+            return f"no label {key}"
+    return str(requirement)
