@@ -36,6 +36,11 @@ rules:
   resources: [configmaps]
   resourceNames: [copyhold-settings]
   verbs: [get]
+# `copyhold status` and the console read from these Leases whether the controller runs. They contain a Pod's name and times.
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [copyhold-shard-0, copyhold-shard-1, copyhold-shard-2, copyhold-shard-3]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -18,12 +18,10 @@ from manager.kube.interfaces import Cluster
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
 from policy.election.checks import SHARD_HOLDING, Findings, failures
+from policy.election.leases import SHARDS
 from policy.election.membership import shard_of
 
 log = structlog.get_logger("copyhold")
-
-SHARDS = 4
-"""The number of shards into which the parents are divided."""
 
 
 class Leases:

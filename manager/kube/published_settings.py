@@ -7,7 +7,8 @@ a tenant could create a namespace with that name.
 from apis.meta import RBAC, Manifest
 from apis.problems import Gone, Invalid
 from manager.kube.interfaces import ClusterReader
-from manager.kube.resources import CONFIG_MAPS, RBAC_RESOURCES
+from manager.kube.resources import CONFIG_MAPS, LEASES, RBAC_RESOURCES
+from policy.election.leases import SHARD_LEASES
 from policy.published_settings import PublishedSettings, parse
 
 NAME = "copyhold-settings"
@@ -57,13 +58,16 @@ def reader_roles(namespace: str) -> list[Manifest]:
     users = {"apiGroup": RBAC, "kind": "Group", "name": "system:authenticated"}
     controller = {"kind": "ServiceAccount", "name": "copyhold", "namespace": namespace}
     objects: list[Manifest] = []
-    for kind, metadata, resource, subjects in (
-        ("ClusterRole", {"name": NAME}, BINDINGS, [controller, users]),
-        ("Role", {"name": NAME, "namespace": namespace}, CONFIG_MAPS, [users]),
+    for kind, metadata, readable, subjects in (
+        ("ClusterRole", {"name": NAME}, [(BINDINGS, [NAME])], [controller, users]),
+        ("Role", {"name": NAME, "namespace": namespace}, [(CONFIG_MAPS, [NAME]), (LEASES, list(SHARD_LEASES))], [users]),
     ):
         head = {"apiVersion": BINDINGS.api_version, "metadata": metadata}
-        rule = {"apiGroups": [resource.group], "resources": [resource.plural], "resourceNames": [NAME], "verbs": ["get"]}
+        rules = [
+            {"apiGroups": [resource.group], "resources": [resource.plural], "resourceNames": names, "verbs": ["get"]}
+            for resource, names in readable
+        ]
         role = {"apiGroup": RBAC, "kind": kind, "name": NAME}
-        objects.append({**head, "kind": kind, "rules": [rule]})
+        objects.append({**head, "kind": kind, "rules": rules})
         objects.append({**head, "kind": f"{kind}Binding", "roleRef": role, "subjects": subjects})
     return objects

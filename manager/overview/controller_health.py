@@ -3,6 +3,7 @@
 from datetime import datetime
 from enum import StrEnum
 
+from apis.meta import Manifest
 from apis.problems import Forbidden, Gone, Invalid
 from apis.values import value_class
 from manager.election.group import ElectionGroup
@@ -10,7 +11,7 @@ from manager.election.liveness import alive
 from manager.kube.interfaces import ClusterReader
 from manager.kube.published_settings import ALL_KINDS, controller_namespace, read_binding, read_entries
 from manager.kube.resources import LEASES
-from policy.election.leases import SHARD_PREFIX
+from policy.election.leases import SHARD_LEASES, SHARD_PREFIX
 from policy.plan.messages.failures import counted
 
 
@@ -56,10 +57,19 @@ async def _from_leases(reader: ClusterReader, namespace: str, groups: list[Elect
     if not groups:
         return Health.UNKNOWN, "a single replica has no Leases"
     try:
-        leases = (await reader.list(LEASES, namespace)).items
+        leases, is_complete = await _read_leases(reader, namespace, groups)
     except Forbidden:
-        return Health.UNKNOWN, f"you may not list Leases in {namespace}"
+        return Health.UNKNOWN, f"you may not read its Leases in {namespace}"
     shards = [lease for lease in leases if lease["metadata"]["name"].startswith(SHARD_PREFIX)]
-    if all(alive(filter(group.has, shards), now) for group in groups):
-        return Health.RUNNING, counted(len(alive(leases, now)), "replica")
-    return Health.DOWN, "no replica renews its Leases"
+    if not all(alive(filter(group.has, shards), now) for group in groups):
+        return Health.DOWN, "no replica renews its Leases"
+    return Health.RUNNING, counted(len(alive(leases, now)), "replica") if is_complete else "its Leases are current"
+
+
+async def _read_leases(reader: ClusterReader, namespace: str, groups: list[ElectionGroup]) -> tuple[list[Manifest], bool]:
+    """The Leases, and whether those are all. Most users may only get the Leases of the shards, by name."""
+    try:
+        return list((await reader.list(LEASES, namespace)).items), True
+    except Forbidden:
+        names = [group.named(name) for group in groups for name in SHARD_LEASES]
+        return [lease for name in names if (lease := await reader.get(LEASES, namespace, name))], False

@@ -26,6 +26,11 @@ from policy.election.placeholders import PLACEHOLDERS, joining_order
 SHARD_PREFIX = "copyhold-shard-"
 MEMBER_PREFIX = "copyhold-member-"
 
+SHARDS = 4
+"""The number of shards into which the parents are divided."""
+
+SHARD_LEASES = tuple(f"{SHARD_PREFIX}{shard}" for shard in range(SHARDS))
+
 
 @value_class
 class Terms:

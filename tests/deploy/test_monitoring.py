@@ -7,9 +7,9 @@ import pytest
 
 from apis.intent import Family
 from apis.meta import GROUP, Ref
-from manager.app.leases import SHARDS
 from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.metrics import Metrics, Share
+from policy.election.leases import SHARDS
 from tests.deploy.values import EVERYTHING
 from tests.docs.pages import DOCS, table
 from tests.support.helm import CHART, Helm, Manifest, named

@@ -120,6 +120,10 @@ HOOKS = ("mutatingwebhookconfigurations", "validatingwebhookconfigurations")
         pytest.param(
             "alice", "get", "secrets", NAMESPACE, "copyhold-permit-keys", False, id="users cannot read the private keys"
         ),
+        pytest.param(
+            "alice", "get", "leases.coordination.k8s.io", NAMESPACE, "copyhold-shard-3", True, id="any user can read the health"
+        ),
+        pytest.param("alice", "list", "leases.coordination.k8s.io", NAMESPACE, "", False, id="users cannot list Leases"),
     ],
 )
 def test_kustomize_base_grants_only_the_needed_permissions(

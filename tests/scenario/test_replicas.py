@@ -7,7 +7,7 @@ from urllib.parse import parse_qs
 
 import pytest
 
-from manager.app.leases import SHARDS
+from policy.election.leases import SHARDS
 from policy.election.membership import shard_of
 from tests.support.api import Manifest, eventually
 from tests.support.ownership import manager_of

@@ -165,5 +165,10 @@ async def test_the_health_follows_the_settings_and_the_leases(owner: Api, publis
     await replace(publisher, settings=SETTINGS.model_copy(update={"leases": True})).attempt()
     assert (await read_health(publisher.cluster, now)).health == "running"
     assert (await read_health(publisher.cluster, now + timedelta(days=36500))).health == "down"
+    assert (await read_health(user.cluster, now)).health == "running"
+    assert (await read_health(user.cluster, now + timedelta(minutes=2))).health == "down"
+
+    role = reader_roles(HOME)[2]
+    owner.apply(role | {"rules": role["rules"][:1]}, force=True).expect(200)
     hidden = await read_health(user.cluster, now)
     assert (hidden.health, hidden.version) == ("unknown", SETTINGS.version)
