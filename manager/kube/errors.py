@@ -323,9 +323,8 @@ def _forbidden(answer: _Answer) -> Problem:
         return Blocked(Reason.KIND_UNKNOWN, f"{answer.message}: {why}")
     if quota := _QUOTA.search(answer.text):
         requested, used, limits = (dict(one.partition("=")[::2] for one in part.split(",")) for part in quota.groups())
-        return QuotaExceeded(
-            answer.message, {name: (requested[name], used.get(name, ""), limits.get(name, "")) for name in requested}
-        )
+        amounts = {name: (requested[name], used.get(name, ""), limits.get(name, "")) for name in requested}
+        return QuotaExceeded(f"{answer.message}: raise the quota, or reduce its use in the namespace", amounts)
     if denied := _IMPERSONATION.search(answer.text):
         name, user, namespace = denied.groups()
         return ImpersonationDenied(

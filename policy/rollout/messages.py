@@ -68,7 +68,7 @@ def halt_remedy(progress: Progress) -> str:
     waiting = f"other changes wait too ({some(others, MAX_NAMES)}), unless their group has policy.rollout: Immediate; "
     remedy = f"correct or revert the change, or continue with the annotation {RESUME_ROLLOUT}={progress.token}"
     if progress.health.unaccepted <= progress.health.forbidden:
-        remedy = "the rollout continues when the permission is granted"
+        remedy = "the rollout continues when this cause is removed"  # a missing permission, or a full quota
     joined = sorted(progress.backlog.joined)
     withheld = f"{some(joined)} joined during the halt and did not get the failed targets; " if joined else ""
     return f"{withheld}{waiting if others else ''}{remedy}"

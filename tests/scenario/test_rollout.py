@@ -192,7 +192,7 @@ def test_a_tenant_resource_applies_the_rest_when_its_rollout_is_removed(stage):
     stage.manager()
     rollout = {"interval": "1h", "canary": {"matchLabels": {"stage": "typo"}}}
     fleet.parent = stage.tenant_resource("app", fleet.spaces[0], version("1"), rollout=rollout)
-    shows(stage, fleet.parent, "RolloutHalted", "continues when the permission is granted")
+    shows(stage, fleet.parent, "RolloutHalted", "continues when this cause is removed")
     stage.service_account("default", fleet.spaces[0], cluster_admin=True)
     shows(stage, fleet.parent, "Progressing", "spec.rollout.canary selects nothing")
     fleet.change(version("{{"))
