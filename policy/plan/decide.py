@@ -359,9 +359,9 @@ def _decide_unwanted(item: Item, owner: Owner) -> Decision:
 
 def after_delete(item: Item, owner: Owner) -> Decision:
     """The decision for a target that was deleted and still exists. A v2 instance does not wait for other finalizers."""
-    others = item.live is not None and any(name != owner.finalizer for name in item.live.finalizers)
+    others = [name for name in (item.live.finalizers if item.live else ()) if name != owner.finalizer]
     done = owner.traits.finalizes_targets and others and item.desired is None
-    return Decision(item, Verb.SKIP, Reason.DELETING if done else Reason.TERMINATING, _WAITING)
+    return Decision(item, Verb.SKIP, Reason.DELETING if done else Reason.TERMINATING, being_deleted(others))
 
 
 def _prune(item: Item, live: Live, owner: Owner) -> Decision:

@@ -16,7 +16,7 @@ from policy.account import exposure
 from policy.kube.timestamps import format_time
 from policy.plan.messages.denials import see_rbac
 from policy.plan.messages.failures import some
-from policy.plan.messages.hints import health_hints, source_hints
+from policy.plan.messages.hints import health_hints, missing_source_hints, source_hints
 from policy.plan.upgrade import closed_namespaces, stays_closed
 from policy.rbac.prune_roles import describe_wait
 from policy.removal.access import describe_revocations
@@ -79,6 +79,8 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
         found.append((Reason.REVOCATION_PENDING, describe_revocations(state.revocations)))
     if left_out := state.last_plan.hints.left_out:
         found.append((Reason.NAMESPACES_LEFT_OUT, listing(left_out)))
+    if missing := missing_source_hints(chain.from_iterable(state.last_plan.findings.values())):
+        found.append((Reason.SOURCE_MISSING, listing(missing)))
     with suppress(Invalid):  # Ready reports it, and only an edit corrects it
         if stays_closed(state.parent) and (closed := closed_namespaces(state.parent.intent(), state.records.units)):
             message = f"as in release 0.1.0, nothing is applied to {', '.join(sorted(closed))}: the next edit of spec applies it"

@@ -33,7 +33,7 @@ from policy.plan.messages.failures import (
 from policy.plan.messages.failures import line as line
 from policy.plan.ownership.takeovers import describe_notes
 from policy.plan.upgrade import stalled_at_upgrade
-from policy.record_index import indexed
+from policy.record_index import RecordIndex, indexed
 from policy.removal.budget import Pruned
 from policy.removal.confirmations import delays, unmatched_confirmation
 from policy.rollout.messages import halt_remedy, missing_targets, next_step, position, user_step
@@ -199,6 +199,9 @@ def _warnings(status_input: StatusInput) -> tuple[dict[Reason, str], list[str]]:
     if records.notes and not status_input.parent.deleting:
         warnings[Reason.OTHER_WRITERS] = listing(describe_notes(records.notes))
         repeated.append(warnings[Reason.OTHER_WRITERS])
+    if not status_input.parent.deleting and (terminating := _terminating(records)):
+        head = f"waiting for the deletion of {counted(len(terminating), 'target')}"
+        warnings[Reason.TERMINATING] = summarize(head, target_causes(terminating))
     if status_input.rollout and (missing := missing_targets(records)):
         warnings[Reason.TARGETS_MISSING] = missing
     if closed := warnings.get(Reason.CLOSED_SINCE_UPGRADE):
@@ -268,10 +271,13 @@ def _deleting_ready(status_input: StatusInput) -> tuple[str, Reason, str]:
     if failures := _failures(replace(status_input, problems=())):
         return "False", Reason.FAILED, "; ".join(failures)
     records = indexed(status_input.records)
-    message = summarize(f"waiting for the deletion of {counted(len(records), 'target')}", list(map(str, sorted(records))))
-    if any(records.with_reason(Reason.TERMINATING)):
-        message += "; if a target stays terminating, check its finalizers"
-    return "False", Reason.DELETING, message
+    lines = target_causes(_terminating(records)) or list(map(str, sorted(records)))
+    return "False", Reason.DELETING, summarize(f"waiting for the deletion of {counted(len(records), 'target')}", lines)
+
+
+def _terminating(records: RecordIndex) -> list[Record]:
+    """The pruned targets that still exist. Their messages name the finalizers."""
+    return [record for record in records.with_reason(Reason.TERMINATING) if record.ok and record.message and not record.gone]
 
 
 def is_waiting(status_input: StatusInput) -> bool:

@@ -317,6 +317,11 @@ def source_hints(findings: Iterable[Finding]) -> tuple[str, ...]:
     return tuple(hints)
 
 
+def missing_source_hints(findings: Iterable[Finding]) -> tuple[str, ...]:
+    """The hints of `source_hints` about the sources that are named and do not exist."""
+    return source_hints(finding for finding in findings if finding.missing or not finding.gap)
+
+
 def health_hints(records: RecordIndex) -> tuple[str, ...]:
     """The hint about the kinds whose targets count as healthy only because their status shows nothing."""
     kinds = sorted(records.unjudged)

@@ -46,7 +46,7 @@ def test_a_needed_object_is_released_and_still_counts_as_created(held, reason):
 @pytest.mark.parametrize("namespace", [True, False])
 def test_a_terminating_target_reports_what_it_waits_for(namespace):
     target = item(None, live(hold(), terminating=not namespace), record(), namespace_terminating=namespace)
-    assert "until the object is deleted" in decide(target, OWNER).message
+    assert ("until the object is deleted" if namespace else "is being deleted") in decide(target, OWNER).message
 
 
 @pytest.mark.parametrize(("name", "verb", "former"), [("baseline", Verb.REMOVE, OTHER), ("another", Verb.RELEASE, ME)])

@@ -30,7 +30,7 @@ def test_a_deleted_parent_reports_its_wait_and_ends_without_a_watch(stage):
     parent = once(stage, "owner", group(lease))
     set_finalizers(stage, lease, "example.com/keep")
     stage.api.delete(parent)
-    shows(stage, parent, "Deleting", "check its finalizers")
+    shows(stage, parent, "Deleting", "waits for the finalizer example.com/keep")
     assert stage.condition(parent)["status"] == "False"
     set_finalizers(stage, lease)
     stage.gone(parent)
