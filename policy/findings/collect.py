@@ -4,13 +4,12 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime
 
 from apis.kind import EVERY, Parent, kinds
-from apis.meta import Manifest
 from policy.findings.coverage import Coverage, Service
-from policy.findings.finding import Finding, Places, Urgency, changed_at, kubectl
+from policy.findings.finding import UNREADABLE, Finding, Places, Urgency, kubectl, of_condition
 from policy.findings.parents import parent_findings
 from policy.findings.permits import permit_findings
 from policy.kube.conditions import ready_of
-from policy.permits.template_warnings import SUMMARIES
+from policy.permits.template_warnings import WARNINGS
 
 KINDS = tuple(kind for kind in kinds(EVERY) if kind.status)
 """The kinds that can have findings: parents, permits, templates and Tenants."""
@@ -22,7 +21,7 @@ def findings(subjects: Iterable[Parent], now: datetime, namespace: str = "", cov
     A finding knows only the namespaces that have targets. The `coverages` add the parents that have yet to serve this one.
     """
     held_back = {each.parent.uid for each in coverages if each.service is Service.HELD_BACK}
-    every = (finding for subject in subjects for finding in _findings_of(subject, now))
+    every = (finding for subject in subjects for finding in _check(subject, now))
     found = (finding for finding in every if finding.concerns(namespace) or _holds_back(finding, held_back))
     return sorted(found, key=lambda finding: (finding.urgency, finding.since or now, str(finding.subject)))
 
@@ -31,29 +30,39 @@ def _holds_back(finding: Finding, parents: set[str]) -> bool:
     return finding.subject.uid in parents and finding.places.is_whole_parent
 
 
+def _check(subject: Parent, now: datetime) -> list[Finding]:
+    """A status that cannot be read is a finding, and does not hide the other objects."""
+    try:
+        return list(_findings_of(subject, now))
+    except UNREADABLE as error:
+        unreadable = Finding(
+            subject=subject,
+            urgency=Urgency.FAILED,
+            reason="StatusUnreadable",
+            summary=f"It was not checked, because its status cannot be read ({type(error).__name__}).",
+            remedy="Use the same version of Copyhold as the controller, or read the status yourself.",
+            command=kubectl("describe", subject),
+            places=Places(complete=False),
+        )
+        return [unreadable]
+
+
 def _findings_of(subject: Parent, now: datetime) -> Iterator[Finding]:
-    ready = ready_of(subject.status)
     if subject.traits.temporary:
-        yield from permit_findings(subject, now)
-    elif subject.kind.lower is not None:
-        yield from parent_findings(subject, now)
-    elif ready.get("status") == "False":
-        yield _of_condition(subject, ready, Urgency.FAILED, f"It is not Ready ({ready.get('reason', '')}).")
-    else:
-        for condition in subject.status.get("conditions") or ():
-            if summary := SUMMARIES.get(condition.get("type")):
-                yield _of_condition(subject, condition, Urgency.NOTE, summary)
+        return permit_findings(subject, now)
+    if subject.kind.lower is not None:
+        return parent_findings(subject, now)
+    return _condition_findings(subject)
 
 
-def _of_condition(subject: Parent, condition: Manifest, urgency: Urgency, summary: str) -> Finding:
-    return Finding(
-        subject=subject,
-        urgency=urgency,
-        reason=condition.get("reason", ""),
-        summary=summary,
-        remedy="Follow the message.",
-        command=kubectl("describe", subject),
-        detail=condition.get("message", ""),
-        since=changed_at(condition),
-        places=Places((subject.namespace,)) if subject.namespace else Places(complete=False),
-    )
+def _condition_findings(subject: Parent) -> Iterator[Finding]:
+    """The findings of a template or a Tenant."""
+    ready = ready_of(subject.status)
+    command = kubectl("describe", subject)
+    places = Places((subject.namespace,)) if subject.namespace else Places(complete=False)
+    if ready.get("status") == "False":
+        yield of_condition(subject, ready, Urgency.FAILED, command, places)
+        return
+    for condition in subject.status.get("conditions") or ():
+        if condition.get("type") in WARNINGS:
+            yield of_condition(subject, condition, Urgency.NOTE, command, places)

@@ -11,9 +11,10 @@ from apis.reasons import Reason
 from apis.record import Record
 from apis.values import value_class
 from policy.findings.exclusions import group_exclusions, scope_exclusion
+from policy.findings.finding import UNREADABLE
 from policy.findings.places import ListedTargets, namespaces_of
 from policy.kube.conditions import ready_of
-from policy.overview.states import State, assess, parent_standing, unit_standings
+from policy.overview.states import State, parent_standing, state_of, unit_standings
 from policy.plan.messages.failures import counted
 from policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy
 
@@ -67,10 +68,14 @@ def _is_related(parent: Parent, namespace: str, world: Tenancy) -> bool:
 def coverage(parent: Parent, namespace: str, world: Tenancy, reserved: frozenset[str]) -> Coverage:
     """The relation of a parent to an existing namespace."""
     try:
-        intent = parent.intent()
+        return _coverage(parent, parent.intent(), namespace, world, reserved)
     except Invalid as problem:
         return Coverage(parent, Service.UNKNOWN, f"its spec is not valid: {problem}")
+    except UNREADABLE as error:
+        return Coverage(parent, Service.UNKNOWN, f"its status cannot be read ({type(error).__name__})")
 
+
+def _coverage(parent: Parent, intent: Intent, namespace: str, world: Tenancy, reserved: frozenset[str]) -> Coverage:
     targets = ListedTargets(parent)
     here = [record for record in targets.records if namespace in namespaces_of([record]) and not record.gone]
     by_namespace = intent.scope.kind in BY_NAMESPACE
@@ -119,8 +124,8 @@ def _parent_obstacle(parent: Parent) -> str:
 
 
 def _target_obstacle(records: Sequence[Record]) -> str:
-    missing = (each for each in records if assess(each)[0] <= State.WAITING or _is_never_created(each))
-    if not (ordered := sorted(missing, key=lambda each: (assess(each)[0], each.key))):
+    missing = (each for each in records if state_of(each) <= State.WAITING or _is_never_created(each))
+    if not (ordered := sorted(missing, key=lambda each: (state_of(each), each.key))):
         return ""
     first = ordered[0]
     others = f" (and {counted(len(ordered) - 1, 'other target')})" if ordered[1:] else ""

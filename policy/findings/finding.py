@@ -12,6 +12,9 @@ from policy.kube.timestamps import parse_time
 GRACE = timedelta(minutes=1)
 """How long the controller may take to react before that is a finding."""
 
+UNREADABLE = (KeyError, TypeError, ValueError, AttributeError)
+"""The errors of parsing a status that another version has written."""
+
 
 class Urgency(IntEnum):
     """The most urgent comes first."""
@@ -42,18 +45,26 @@ class Places:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Finding:
-    """`summary` and `remedy` are one short sentence each. `detail` is the controller's text, and can quote users."""
+    """`detail` is the controller's message, and can quote users. If it states the cause, it is also the headline, `summary`.
+
+    `remedy` adds only what the message lacks. `command` only reads, or asks before it writes.
+    """
 
     subject: Parent  # also a permit or a template
     urgency: Urgency
     reason: str
     summary: str
-    remedy: str
     command: str
+    remedy: str = ""
     detail: str = ""
     since: datetime | None = None
     places: Places = field(default_factory=Places)
     action: Action | None = None
+
+    @property
+    def is_quoted(self) -> bool:
+        """Whether the headline is the controller's message."""
+        return self.summary == self.detail
 
     def concerns(self, namespace: str) -> bool:
         """Whether the finding may affect this namespace. "" stands for all."""
@@ -73,18 +84,32 @@ def kubectl(verb: str, subject: Parent) -> str:
     return f"kubectl {verb} {word}/{subject.name}" + (f" -n {subject.namespace}" if subject.namespace else "")
 
 
-def unobserved(subject: Parent, since: datetime, now: datetime) -> list[Finding]:
-    """The finding for a change to which the controller has not reacted in time."""
-    if now - since < GRACE:
-        return []
-    finding = Finding(
+def of_condition(subject: Parent, condition: Manifest, urgency: Urgency, command: str, places: Places) -> Finding:
+    """The finding whose headline is the message of a condition."""
+    reason = condition.get("reason", "")
+    message = condition.get("message") or reason
+    return Finding(
         subject=subject,
-        urgency=Urgency.FAILED,
+        urgency=urgency,
+        reason=reason,
+        summary=message,
+        detail=message,
+        command=command,
+        since=changed_at(condition),
+        places=places,
+    )
+
+
+def unobserved(subject: Parent, since: datetime, now: datetime) -> Finding:
+    """The finding for a change to which the controller has not reacted. At first it is a note, because the result is unknown."""
+    is_late = now - since >= GRACE
+    return Finding(
+        subject=subject,
+        urgency=Urgency.FAILED if is_late else Urgency.NOTE,
         reason="Unobserved",
         summary="The controller has not processed the latest change.",
-        remedy="Check that a controller runs for this kind.",
-        command="kubectl get pods --all-namespaces -l app.kubernetes.io/name=copyhold",
+        remedy="Check that a controller runs for this kind." if is_late else "Check again in a minute.",
+        command="kubectl get pods --all-namespaces -l app.kubernetes.io/name=copyhold" if is_late else kubectl("get", subject),
         since=since,
         places=Places(complete=False),
     )
-    return [finding]

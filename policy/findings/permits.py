@@ -1,13 +1,14 @@
 """The findings of a permit: access beyond its approval or its end, a failure, or a request that waits for a review."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
 
 from apis.copyhold.permitstatus import Phase
 from apis.kind import Parent
 from apis.reasons import Reason
-from policy.findings.finding import GRACE, Action, Finding, Places, Urgency, changed_at, unobserved
+from policy.findings.finding import GRACE, Action, Finding, Places, Urgency, of_condition, unobserved
 from policy.kube.conditions import ready_of
 from policy.kube.timestamps import parse_time
 from policy.permits.exceptions import overrides_of
@@ -38,8 +39,8 @@ def _excess_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
             urgency=Urgency.ACCESS if can_end or is_recent else Urgency.NOTE,
             reason=excess.reason,
             summary=excess.summary,
-            remedy="End the permit, and check the role." if can_end else excess.remedy,
-            command=_command("expire" if can_end else "show", permit),
+            remedy="End the permit with `copyhold permit expire`, and check the role." if can_end else excess.remedy,
+            command=_command("show", permit),
             detail=excess.detail,
             since=since,
             places=Places(tuple(sorted(namespaces - {""})), complete="" not in namespaces),
@@ -56,7 +57,7 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
     overridden = overrides_of(permit.status)
 
     if not phase:
-        yield from unobserved(permit, created, now)
+        yield unobserved(permit, created, now)
     elif ending(permit.object, now):
         ended = _ended_at(permit) or created
         if is_blocked or now - ended >= GRACE:
@@ -72,17 +73,10 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
             )
         elif overridden:
             summary = "The exception has ended, but its earlier values have not returned yet."
-            yield _exception(permit, summary, "Check that the controller runs.", "show")
+            yield _exception(permit, summary, "Check that the controller runs.")
     elif is_blocked:
-        yield finding(
-            urgency=Urgency.FAILED,
-            reason=ready.get("reason", ""),
-            summary="The permit has failed." if phase == Phase.FAILED else f"The permit is {phase}, but it is not Ready.",
-            remedy="Correct the cause and retry the permit, or end it." if phase == Phase.FAILED else "Follow the message.",
-            command=_command("show", permit),
-            detail=ready.get("message", ""),
-            since=changed_at(ready),
-        )
+        failure = of_condition(permit, ready, Urgency.FAILED, _command("show", permit), Places((permit.namespace,)))
+        yield replace(failure, remedy="Correct the cause and retry the permit, or end it." if phase == Phase.FAILED else "")
     elif phase in UNDECIDED:
         spec = permit.object["spec"]
         requester = (spec.get("requester") or {}).get("name", "A user")
@@ -98,10 +92,11 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
         )
     elif phase == Phase.ACTIVE and overridden:
         until = active_of(permit.status).get("until") or "it is ended"
-        yield _exception(permit, f"The permit is an exception until {until}.", "End it when it is no longer needed.", "expire")
+        remedy = "End it with `copyhold permit expire` when it is no longer needed."
+        yield _exception(permit, f"The permit is an exception until {until}.", remedy)
 
 
-def _exception(permit: Parent, summary: str, remedy: str, verb: str) -> Finding:
+def _exception(permit: Parent, summary: str, remedy: str) -> Finding:
     start = active_of(permit.status).get("from")
     return Finding(
         subject=permit,
@@ -109,7 +104,7 @@ def _exception(permit: Parent, summary: str, remedy: str, verb: str) -> Finding:
         reason=Reason.OVERRIDDEN,
         summary=summary,
         remedy=remedy,
-        command=_command(verb, permit),
+        command=_command("show", permit),
         detail=_overridden_fields(permit),
         since=parse_time(start) if start else None,
         places=Places(tuple(sorted(_overridden_namespaces(permit)))),

@@ -1,19 +1,21 @@
-"""The findings of a rollout: a halt, a pause, a manual stage, or a wave that makes no progress."""
+"""The findings of a rollout: a halt, a pause, a manual stage, or a running wave."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import datetime
 from functools import partial
 
 from apis.kind import Parent
 from apis.problems import Invalid
 from apis.reasons import Reason
-from policy.findings.finding import GRACE, Action, Finding, Urgency, changed_at
+from policy.findings.finding import GRACE, Action, Finding, Urgency, changed_at, of_condition
 from policy.findings.places import ListedTargets
+from policy.health.rules import is_awaited
 from policy.kube.conditions import ready_of
 from policy.rollout.advance import wave_deadline
-from policy.rollout.messages import position
 from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from policy.rollout.steering import command, obstacle
+from policy.rollout.workloads import pod_hint
 
 
 def rollout_findings(parent: Parent, targets: ListedTargets, now: datetime) -> Iterator[Finding]:
@@ -22,28 +24,20 @@ def rollout_findings(parent: Parent, targets: ListedTargets, now: datetime) -> I
         return
     progress = Progress.of(parent.status)
     ready = ready_of(parent.status)
-    finding = partial(Finding, subject=parent, detail=ready.get("message", ""))
+    finding = partial(Finding, subject=parent, detail=ready.get("message", ""), command=f"copyhold plan {parent.argument}")
     updated = f"{progress.updated} of {progress.total} updated"
     idle_since = progress.position.healthy_since or changed_at(ready)
 
     if progress.phase is Phase.HALTED:
-        yield finding(
-            urgency=Urgency.FAILED,
-            reason=Reason.ROLLOUT_HALTED,
-            summary=f"The rollout is halted, with {len(progress.health.unaccepted)} failed and {updated}.",
-            remedy="Correct or revert the change, or resume the rollout in spite of the failure.",
-            command=command("resume", parent),
-            since=changed_at(ready),
-            places=targets.places(units=progress.health.unaccepted | progress.pending),
-            action=Action.RESUME,
-        )
+        places = targets.places(units=progress.health.unaccepted | progress.pending)
+        halt = of_condition(parent, ready, Urgency.FAILED, f"copyhold explain {parent.argument}", places)
+        yield replace(halt, reason=Reason.ROLLOUT_HALTED, action=Action.RESUME)
     elif Requests.of(parent.annotations).paused:
         yield finding(
             urgency=Urgency.WAITING if progress.pending else Urgency.NOTE,
             reason=Reason.ROLLOUT_PAUSED,
             summary=f"The rollout is paused, with {updated}.",
-            remedy="Resume the rollout.",
-            command=command("resume", parent),
+            remedy="Review the waiting changes, and then resume the rollout.",
             since=idle_since if progress.pending else None,
             places=targets.places(units=progress.pending),
             action=Action.RESUME,
@@ -53,22 +47,30 @@ def rollout_findings(parent: Parent, targets: ListedTargets, now: datetime) -> I
             urgency=Urgency.WAITING,
             reason=Reason.PROMOTION_NEEDED,
             summary=f"The stage {progress.summary.next_stage} waits for its promotion, with {updated}.",
-            remedy="Promote the change.",
-            command=f"{command('promote', parent)} --change {progress.digests.rendered}",
+            remedy=f"Review the change {progress.digests.rendered}, and then promote it.",
             since=idle_since,
             places=targets.places(units=progress.pending),
             action=Action.PROMOTE,
         )
-    elif progress.phase is Phase.PROGRESSING and _is_late(parent, progress, now):
-        yield finding(
-            urgency=Urgency.FAILED,
-            reason="RolloutStalled",
-            summary=f"The rollout makes no progress: {position(progress, parent)}.",
-            remedy="Check what the wave waits for.",
-            command=command("status", parent),
-            since=progress.position.applied_at,
-            places=targets.places(units=progress.position.current | progress.pending),
-        )
+    elif progress.phase is Phase.PROGRESSING:
+        yield from _running(parent, progress, targets, now)
+
+
+def _running(parent: Parent, progress: Progress, targets: ListedTargets, now: datetime) -> Iterator[Finding]:
+    """The Ready message names the wave, and the targets that are not healthy."""
+    ready = ready_of(parent.status)
+    places = targets.places(units=progress.position.current | progress.pending)
+    note = replace(
+        of_condition(parent, ready, Urgency.NOTE, command("status", parent), places),
+        reason="RolloutProgressing",
+        since=progress.position.applied_at,
+    )
+    if _is_late(parent, progress, now):
+        remedy = "The wave has exceeded spec.rollout.timeout: check that the controller runs."
+        yield replace(note, urgency=Urgency.FAILED, reason="RolloutStalled", remedy=remedy)
+    elif ready.get("status") != "False":  # a failure has its own finding, with the same message
+        hint = pod_hint(record.key for record in targets.records if is_awaited(record))
+        yield replace(note, remedy=hint and f"{hint[0].upper()}{hint[1:]}.")
 
 
 def _is_late(parent: Parent, progress: Progress, now: datetime) -> bool:

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from apis.reasons import Reason
 from apis.record import SHARED, Record
 from apis.values import value_class
-from policy.overview.states import Standing, State, assess
+from policy.overview.states import Standing, State, state_of
 
 
 class Column(NamedTuple):
@@ -24,7 +24,6 @@ class Cell(NamedTuple):
 
     record: Record
     state: State
-    remedy: str
 
 
 @value_class
@@ -46,7 +45,7 @@ def rows_of(records: Collection[Record], units: Mapping[str, Standing], *, units
             (candidate for candidate in _candidates(record) if candidate not in cells), key=votes.__getitem__, default=None
         )
         # RBAC names may contain `<`, so even the literal name can be taken. No name contains a slash.
-        cells[column or Column(record.ref.kind, f"/{record.ref.name}", record.ref.group)] = Cell(record, *assess(record))
+        cells[column or Column(record.ref.kind, f"/{record.ref.name}", record.ref.group)] = Cell(record, state_of(record))
     rows = []
     for namespace, cells in found.items():
         own = {cell.record.unit for cell in cells.values()} | ({namespace} if units_are_namespaces else set())

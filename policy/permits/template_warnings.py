@@ -9,11 +9,7 @@ from apis.reasons import Reason
 from policy.kube import quantity
 from policy.permits.summary import joined
 
-SUMMARIES = {
-    Reason.REVIEWER_ROLE_MISSING: "Its approvers may lack the reviewer role.",
-    Reason.JOB_QUOTA_LOW: "A quota of Jobs can make its permits fail.",
-    Reason.ACCOUNT_EXPOSED: "A tenant can use its ServiceAccount.",
-}
+WARNINGS = (Reason.REVIEWER_ROLE_MISSING, Reason.JOB_QUOTA_LOW, Reason.ACCOUNT_EXPOSED)
 """The types of the conditions that a template has while the warning applies."""
 
 _JOBS = "count/jobs.batch"

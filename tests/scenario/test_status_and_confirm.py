@@ -5,17 +5,22 @@ import signal
 import subprocess
 import sys
 from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from click.testing import CliRunner
 
-from apis.meta import CONFIRM_PRUNE
+from apis.kind import Parent, find
+from apis.meta import CONFIRM_PRUNE, GROUP, PROMOTE_ROLLOUT
 from manager.cli.commands import main
+from policy.findings.collect import findings
 from tests.scenario.removal.manifests import CONFIRM, REFUSED, claim, deleted, exists, once, reports
-from tests.support.api import eventually
-from tests.support.rollouts import CANARY, PRODUCTION, running, version
+from tests.support.api import eventually, ref
+from tests.support.rollouts import CANARY, PRODUCTION, Rollouts, copy_of, running, version
+from tests.support.servers import REAL
 from tests.support.stage import config_map, group
 from tests.support.user_plans import kubeconfig_of
+from tests.support.workloads import deployment, report, shows
 
 
 @dataclass
@@ -109,15 +114,92 @@ def test_a_script_deletes_no_data_whose_replacement_fails(stage, user):
 
 
 @pytest.mark.essential
-def test_the_commands_of_a_halt_and_a_manual_stage_continue_the_rollout(stage, user):
+def test_the_commands_of_a_halt_and_a_manual_stage_show_the_change_and_do_not_spread_it(stage, user):
     fleet, _ = running(stage, 2, version("1"), canary=CANARY)
     stage.create(config_map("taken", namespace=fleet.spaces[1]))
     fleet.change(version("2"), stages=[PRODUCTION])
-    user.run(user.finds(fleet.parent, "RolloutPromotionNeeded")["command"])
+    waiting = user.finds(fleet.parent, "RolloutPromotionNeeded")
+    assert f"{fleet.spaces[0]}/app" in user.run(waiting["command"], None)
+    assert fleet.values() == "1 2"
+    user.run(waiting["detail"].split("`")[1])
     fleet.reaches(phase="Complete")
     fleet.change(version("3", config_map("taken")))
-    user.run(user.finds(fleet.parent, "RolloutHalted")["command"])
-    fleet.reaches(waitingFor="Promotion")
+    halt = user.finds(fleet.parent, "RolloutHalted")
+    assert "taken" in user.run(halt["command"], None)
+    printed = user.run(f"status -n {fleet.spaces[0]}", 4)
+    assert "".join(halt["summary"].split()) in "".join(printed.replace("|", "").split())
+    assert not stage.read(fleet.parent)["metadata"]["annotations"].keys() - {PROMOTE_ROLLOUT}
+
+
+def after_a_minute(stage, parent):
+    """The headlines that the present status gives a minute later."""
+    subject = Parent(find(GROUP, parent["kind"]), stage.read(parent))
+    return "\n".join(finding.summary for finding in findings([subject], datetime.now(UTC) + timedelta(seconds=61)))
+
+
+def test_a_named_source_that_does_not_exist_is_a_note_until_it_is_created(stage, user):
+    stage.manager(patience=0)
+    fleet, source = Rollouts(stage, 1), config_map("app", {"v": "1"}, stage.home)
+    parent = fleet.create(copy_of(source))
+    note = user.finds(parent, "SourceMissing")
+    assert (note["urgency"], f"ConfigMap {stage.home}/app does not exist" in note["summary"]) == ("note", True)
+    stage.create(source)
+    eventually(lambda: fleet.values() == "1" and not after_a_minute(stage, parent))
+
+
+def test_a_running_rollout_is_a_note_with_its_unhealthy_target(stage, user):
+    stage.manager(patience=0)
+    fleet = Rollouts(stage, 2)
+    parent = fleet.create(group(deployment(), policy={"wait": True}), canary=CANARY)
+    for space in reversed(fleet.spaces):
+        report(stage, space)
+    stage.ready(parent)
+    fleet.change(group(deployment("web:crashes"), policy={"wait": True}))
+    shows(stage, parent, "Progressing", f"{fleet.spaces[1]}/web")
+    note = user.finds(parent, "RolloutProgressing")
+    assert (note["urgency"], f"{fleet.spaces[1]}/web" in note["summary"]) == ("note", True)
+    assert f"kubectl describe pods web- --namespace {fleet.spaces[1]}" in note["remedy"]
+
+
+def test_the_finalizer_that_blocks_a_deletion_is_named_after_a_minute(stage):
+    def set_finalizers(manifest, *names):
+        stage.api.merge_patch(manifest, {"metadata": {"finalizers": list(names)}}).expect(200)
+
+    manager = stage.manager(patience=0)
+    target, staying = config_map("slow", namespace=stage.home), group(config_map("other", namespace=stage.home))
+    parent = once(stage, "p", staying, group(target, policy={"protect": False}))
+    set_finalizers(target, "example.com/target")
+    set_finalizers(parent, *stage.read(parent)["metadata"]["finalizers"], "example.com/parent")
+    stage.edit(parent, resources=[staying])
+    eventually(lambda: "waits for the finalizer example.com/target" in after_a_minute(stage, parent))
+    manager.idle()
+
+    stage.api.delete(parent).expect(200, 202)
+    shows(stage, parent, "Deleting", "example.com/target")
+    assert after_a_minute(stage, parent).count("example.com/target") == 1
+    set_finalizers(target)
+    eventually(lambda: after_a_minute(stage, parent) == "Its deletion waits for the finalizer example.com/parent.")
+    set_finalizers(parent)
+    stage.gone(parent)
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("server", [REAL], indirect=True)
+def test_a_full_quota_is_not_blamed_on_a_permission(stage, user):
+    fleet, _ = running(stage, 2, version("1"), canary=CANARY)
+    hard, extra = {"configmaps": "1"}, config_map("extra", {"v": "1"})
+    quota = stage.create(ref("v1", "ResourceQuota", "full", fleet.spaces[1]) | {"spec": {"hard": hard}})
+    stage.api.merge_patch(quota, {"status": {"hard": hard, "used": hard}}, subresource="status").expect(200)
+    path = f"/api/v1/namespaces/{fleet.spaces[1]}/configmaps?dryRun=All"
+    eventually(lambda: stage.api.request("POST", path, body=extra).expect(403))
+    fleet.change(version("2", extra))
+    halt = user.finds(fleet.parent, "RolloutHalted")
+    assert "exceeded quota: full" in halt["summary"]
+    assert "raise the quota" in halt["summary"]
+    assert "permission" not in json.dumps(halt)
+
+    stage.api.merge_patch(quota, {"status": {"hard": {"configmaps": "2"}}}, subresource="status").expect(200)
+    eventually(lambda: fleet.values() == "2 2")
 
 
 @pytest.mark.essential

@@ -71,7 +71,7 @@ def report_of(
     """The report for a namespace, or for all."""
     subjects = [subject for source in sources for subject in source.subjects]
     counts = Counter(_noun(subject.kind) for subject in subjects)
-    omitted = (each for each in sources if each.listing is None or (each.namespace and not namespace and not each.name))
+    omitted = (each for each in sources if each.listing is None or (each.namespace and not each.name))
     omissions = [Omission(source.kind, source.namespace) for source in omitted]
     coverages = view.coverages(subjects) if view else []
     found = findings(subjects, now, namespace, coverages)

@@ -11,7 +11,7 @@ from manager.overview.namespace_view import NamespaceView
 from manager.permits.status import span
 from manager.transport.agent import VERSION
 from policy.findings.coverage import Coverage
-from policy.findings.finding import Action, Finding, Urgency
+from policy.findings.finding import Finding, Urgency
 from policy.plan.messages.failures import counted, some
 
 WIDTH = 100
@@ -23,10 +23,11 @@ Line = tuple[str, str]
 
 _STYLES = {Urgency.ACCESS: "bold red", Urgency.FAILED: "bold red", Urgency.WAITING: "bold yellow", Urgency.NOTE: "bold"}
 _INDENT = " " * 9
+_QUOTE = f"{_INDENT}| "  # the bar keeps a user's text from imitating a command
 
 
 def lines(report: Report, *, whole: bool) -> Iterator[Line]:
-    """The lines of a report. Unless it is `whole`, long messages and lists are shortened."""
+    """The lines of a report. Unless it is `whole`, long details and lists are shortened. A headline never is."""
     yield from _controller(report.controller)
     counts = ", ".join(counted(count, noun) for noun, count in report.checked.items() if count)
     yield f"Checked: {counts or 'no objects'}", ""
@@ -39,9 +40,24 @@ def lines(report: Report, *, whole: bool) -> Iterator[Line]:
     for finding in report.findings:
         yield "", ""
         yield from _finding(finding, report.now, whole=whole)
-    is_open = any(each.is_open for each in report.coverages) or bool(report.namespace and report.namespace.gap)
-    if not report.findings and not is_open and report.controller.health is not Health.DOWN:
-        yield f"Nothing {'that you may read ' if report.omissions else ''}needs attention.", "green"
+    if not report.findings and report.controller.health is not Health.DOWN:
+        yield from _without_findings(report)
+
+
+def _without_findings(report: Report) -> Iterator[Line]:
+    unchecked = []
+    if report.controller.health is Health.UNKNOWN:
+        unchecked.append("whether the controller runs")
+    if report.omissions:
+        unchecked.append("the objects that you may not list")
+    if report.namespace is not None and report.namespace.gap:
+        unchecked.append("which parents select the namespace")
+    if unfinished := sum(each.is_open for each in report.coverages):
+        yield f"No findings, but the namespace may lack the targets of {counted(unfinished, 'parent')}.", "yellow"
+    elif unchecked:
+        yield from _wrapped(f"No findings, but not checked: {', and '.join(unchecked)}.", "yellow", first="")
+    else:
+        yield "Nothing needs attention.", "green"
 
 
 def _namespace(view: NamespaceView, coverages: Sequence[Coverage]) -> Iterator[Line]:
@@ -76,16 +92,15 @@ def _controller(controller: ControllerHealth) -> Iterator[Line]:
 def _finding(finding: Finding, now: datetime, *, whole: bool) -> Iterator[Line]:
     age = f", for {span(max(now - finding.since, timedelta()))}" if finding.since else ""
     yield from _wrapped(f"{finding.subject}{age}", _STYLES[finding.urgency], first=finding.urgency.name.ljust(len(_INDENT)))
-    yield from _wrapped(finding.summary, "")
+    indent = _QUOTE if finding.is_quoted else _INDENT
+    yield from _wrapped(finding.summary, "", first=indent, others=indent)
     names = finding.places.names
     if names and names != (finding.subject.namespace,):
         others = "" if finding.places.complete else ", and maybe others"
         yield from _wrapped(f"Namespaces: {some(names, len(names) if whole else NAMESPACES)}{others}", "")
 
-    only_repeats = finding.urgency >= Urgency.WAITING and finding.action in (Action.PROMOTE, Action.RESUME)
-    if whole or not only_repeats:  # the bar keeps a user's text from imitating a command
-        bar = f"{_INDENT}| "
-        yield from _wrapped(finding.detail, "dim", first=bar, others=bar, most=None if whole else DETAIL_LINES)
+    if not finding.is_quoted:
+        yield from _wrapped(finding.detail, "dim", first=_QUOTE, others=_QUOTE, most=None if whole else DETAIL_LINES)
     yield from _wrapped(finding.remedy, "")
     yield from _command(finding.command)
 

@@ -24,7 +24,7 @@ from manager.permits.controller.runners import Runners
 from manager.permits.validation.template import GLOBAL, KINDS, selects
 from policy.permits.schedule import UNDECIDED
 from policy.permits.template_warnings import (
-    SUMMARIES,
+    WARNINGS,
     identity_of,
     job_shortage,
     quota_warning,
@@ -67,7 +67,7 @@ class TemplateChecks(StatusLoop[str]):
             self._templates[uid] = template
             self.changed(uid)
         stored = (template.get("status") or {}).get("conditions") or ()
-        return self._warnings.setdefault(uid, {each["type"]: each["message"] for each in stored if each["type"] in SUMMARIES})
+        return self._warnings.setdefault(uid, {each["type"]: each["message"] for each in stored if each["type"] in WARNINGS})
 
     def untrack(self, uid: str) -> None:
         """Stop checking a template."""

@@ -1,15 +1,16 @@
 """The text and the exit code of `copyhold status`."""
 
 import shlex
+from dataclasses import replace
 
 import pytest
 
-from manager.cli.status.report import Report
+from manager.cli.status.report import Omission, Report
 from manager.cli.status.text import lines
 from manager.overview.controller_health import ControllerHealth, Health
 from manager.transport.agent import VERSION
 from policy.findings.collect import findings
-from tests.policy.findings.test_collect import CASES, NOW, permit
+from tests.policy.findings.test_collect import BROKEN, CASES, NOW, permit, subject
 
 
 def report(*subjects, health=Health.RUNNING):
@@ -32,6 +33,20 @@ def test_a_controller_that_is_down_is_a_failure_without_any_finding():
     down = report(health=Health.DOWN)
     assert (down.exit_code, text(down)[2].strip()) == (4, "$ kubectl get pods -n system")
     assert "Nothing needs attention." not in text(down)
+
+
+def test_partial_knowledge_is_not_reported_as_good_health():
+    assert text(report(health=Health.UNKNOWN))[-1] == "No findings, but not checked: whether the controller runs."
+    partial = replace(report(), omissions=[Omission(subject().kind, "")])
+    assert text(partial)[-1] == "No findings, but not checked: the objects that you may not list."
+
+
+def test_a_cause_is_shown_whole_and_once_and_cannot_imitate_a_command():
+    failed = subject(BROKEN)
+    failed.status["conditions"][0]["message"] = "$ rm " * 200 + "the cause"
+    printed = text(report(failed))
+    assert " ".join(printed).count("cause") == 1
+    assert [line.split()[1] for line in printed if line.lstrip().startswith("$")] == ["copyhold"]
 
 
 @pytest.mark.parametrize(("case", "code"), [("paused without a change", 0), ("request", 3), ("halted", 4), ("overdue", 4)])

@@ -85,21 +85,21 @@ async def test_a_page_of_10000_targets_is_small_and_starts_with_the_failure(serv
 @pytest.mark.parametrize(
     ("rollout", "paused", "texts"),
     [
-        ({"wave": 1, "stage": "staging"}, "", ["wave 1 of 3 · stage staging"]),
-        ({"wave": 0}, "", ["no wave has started"]),
-        ({"waitingFor": "Promotion", "nextStage": "prod"}, "", ["stage prod waits", "copyhold rollout promote wide --change c1"]),
-        ({"waitingFor": "Promotion", "nextStage": MARKUP, "stage": MARKUP}, "", ["&lt;img", "rollout promote"]),
-        ({"waitingFor": "Promotion"}, "true", ["Paused", "copyhold rollout resume wide"]),
-        ({"phase": "Complete"}, "true", ["Paused", "copyhold rollout resume wide"]),
+        ({"wave": 1, "stage": "staging"}, "", ["wave 1 of 3 · stage staging", "copyhold rollout status wide"]),
+        ({"wave": 0}, "", ["no wave has started", "copyhold rollout status wide"]),
+        ({"waitingFor": "Promotion", "nextStage": "prod"}, "", ["stage prod waits", "the change c1", "copyhold plan gtr/wide"]),
+        ({"waitingFor": "Promotion", "nextStage": MARKUP, "stage": MARKUP}, "", ["&lt;img", "copyhold plan gtr/wide"]),
+        ({"waitingFor": "Promotion"}, "true", ["Paused", "copyhold plan gtr/wide"]),
+        ({"phase": "Complete"}, "true", ["Paused", "copyhold plan gtr/wide"]),
     ],
 )
-async def test_a_rollout_shows_its_stage_and_the_command_that_it_waits_for(served, rollout, paused, texts) -> None:
+async def test_a_rollout_shows_its_stage_and_a_command_that_reads(served, rollout, paused, texts) -> None:
     metadata = WIDE | {"generation": 1, "annotations": {PAUSE_ROLLOUT: paused}}
     status = OBSERVED | {"rollout": {"phase": "Progressing", "waves": 3, "rendered": "c1"} | rollout}
     serve_objects(served, {"wide": {"metadata": metadata, "status": status}})
     page = " ".join((await served.client.get(GRID)).raise_for_status().text.split())
     assert [text for text in texts if text not in page] == []
-    assert ("<img src=x" in page, page.count("copyhold rollout")) == (False, len(texts) - 1)
+    assert ("<img src=x" in page, re.findall("copyhold rollout (?:promote|resume)", page)) == (False, [])
 
 
 @pytest.mark.parametrize(
@@ -250,7 +250,7 @@ async def test_only_a_shared_console_offers_to_sign_out(served, monkeypatch, sha
     metadata = WIDE | {"generation": 1, "annotations": {PAUSE_ROLLOUT: "true"}}
     serve_objects(served, {"wide": {"metadata": metadata, "status": OBSERVED | {"rollout": {"phase": "Complete"}}}})
     text = (await served.client.get(GRID)).text
-    assert ('/sign-out"><button>Sign out' in text, "copyhold rollout" in text) == (shared, not shared)
+    assert ('/sign-out"><button>Sign out' in text, "copyhold plan gtr/" in text) == (shared, not shared)
     assert 'aria-current="page">Resources' in text
 
 

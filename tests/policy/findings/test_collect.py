@@ -49,17 +49,29 @@ def permit(phase, ready="Ready True Succeeded", reason="incident", **more):
 
 
 READY, BROKEN, BLOCKED = "Ready True Succeeded", "Ready False Failed", "PruneBlocked True PruneBlocked"
+TERMINATING = "Terminating True Terminating"
+KEPT = {"generation": 2, "finalizers": ["example.com/keep"]}
 PAUSED = {"annotations": {PAUSE_ROLLOUT: "true"}}
 GRANTED = {"processedItems": items(home="Succeeded")}
 ROW = {"kind": "ResourceQuota", "namespace": "shop", "name": "q", "overrides": [".spec.hard.pods: 10 to 50"]}
 EXCEPTION = GRANTED | {"preview": [ROW]}
 CASES = {
     "ready": (subject(READY), ""),
-    "just created": (subject(age=0), ""),
+    "just created": (subject(age=0), "NOTE Unobserved"),
     "never reconciled": (subject(), "FAILED Unobserved"),
-    "just edited": (subject(BROKEN, metadata={"generation": 2, "managedFields": [{"time": ago(0)}]}), ""),
+    "just edited": (subject(BROKEN, metadata={"generation": 2, "managedFields": [{"time": ago(0)}]}), "NOTE Unobserved"),
     "edit not observed": (subject(READY, metadata={"generation": 2}), "FAILED Unobserved"),
-    "working": (subject("Ready Unknown Progressing"), ""),
+    "just started": (subject("Ready Unknown Progressing", age=0), ""),
+    "working": (subject("Ready Unknown Progressing"), "NOTE Progressing"),
+    "just deleted": (subject("Ready False Deleting", age=0), ""),
+    "deleting": (subject("Ready False Deleting", age=1), "NOTE Deleting"),
+    "just pruned": (subject(READY, TERMINATING, age=0), ""),
+    "finalizer of a target": (subject(READY, TERMINATING, age=1, processedItems=items(a="Terminating")), "NOTE Terminating a"),
+    "just finalized": (subject(READY, metadata=KEPT | {"deletionTimestamp": ago(0)}), ""),
+    "finalizer of the parent": (subject(READY, BLOCKED, metadata=KEPT | {"deletionTimestamp": ago(1)}), "NOTE Deleting"),
+    "finalizer for long": (subject(READY, age=20, metadata=KEPT | {"deletionTimestamp": ago(15)}), "FAILED Deleting"),
+    "missing source": (subject(READY, "SourceMissing True SourceMissing"), "NOTE SourceMissing"),
+    "unknown phase": (rollout(phase="Newer"), "FAILED StatusUnreadable"),
     "working for long": (subject("Ready Unknown Progressing", age=15), "FAILED Progressing"),
     "deleting for long": (subject("Ready False Deleting", age=15), "FAILED Deleting"),
     "deletion to confirm": (subject("Ready False Deleting", BLOCKED, age=15), "WAITING PruneBlocked"),
@@ -76,7 +88,8 @@ CASES = {
         subject(READY, "RevocationPending True RevocationPending", spec={"cordoned": True}),
         "ACCESS RevocationPending; NOTE Cordoned",
     ),
-    "rolling out": (rollout(appliedAt=ago(10)), ""),
+    "rolling out": (rollout(appliedAt=ago(10), current=["a"]), "NOTE RolloutProgressing a b"),
+    "rolling out with a failure": (rollout(BROKEN, appliedAt=ago(1)), "FAILED Failed"),
     "stalled": (rollout(appliedAt=ago(11), current=["a"]), "FAILED RolloutStalled a b"),
     "halted": (rollout("Ready False RolloutHalted", phase="Halted", failures=["a"]), "FAILED RolloutHalted a b"),
     "manual stage": (rollout(waitingFor="Promotion", appliedAt=ago(60)), "WAITING RolloutPromotionNeeded b"),
@@ -113,6 +126,36 @@ def test_an_exception_is_listed_with_its_fields_until_it_is_revoked(case):
     assert finding.detail == "ResourceQuota shop/q .spec.hard.pods: 10 to 50"
 
 
+@pytest.mark.parametrize(
+    "case",
+    ["blocked", "failed target", "failed rendering", "budget", "halted", "rolling out", "failed permit", "unusable template"],
+)
+def test_the_message_of_the_controller_is_the_headline(case):
+    [finding] = findings([CASES[case][0]], NOW)
+    assert (finding.summary, finding.detail) == ("why", "why")
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_a_finding_offers_only_a_command_that_reads_or_asks_first(case):
+    reads = (
+        "kubectl get",
+        "kubectl describe",
+        "copyhold explain",
+        "copyhold plan",
+        "copyhold rollout status",
+        "copyhold permit show",
+    )
+    asks = ("copyhold confirm", "copyhold permit approve")
+    for finding in findings([CASES[case][0]], NOW):
+        assert finding.command.startswith(reads + asks)
+        assert "--yes" not in finding.command
+
+
+def test_a_deleted_parent_names_the_finalizer_that_keeps_it():
+    [finding] = findings([CASES["finalizer of the parent"][0]], NOW)
+    assert "example.com/keep" in finding.summary
+
+
 def test_the_most_urgent_finding_is_first_and_then_the_oldest():
     ordered = [CASES["overdue"][0], subject(BROKEN, age=9), subject(BROKEN, age=2), permit("Requested", age=99)]
     assert [each.subject for each in findings(reversed(ordered), NOW)] == ordered
@@ -140,6 +183,7 @@ MANY = {f"n{number}": "Foreign" for number in range(FAILED)}
             ),
             True,
         ),
+        (subject(READY, "SourceMissing True SourceMissing", processedItems=items(b="Succeeded")), True),
         (permit("Requested"), False),
     ],
 )

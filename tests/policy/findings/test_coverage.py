@@ -73,6 +73,7 @@ CASES = {
     "no source": (parent(processedItems=ELSEWHERE), "held back", "has no target in it: why"),
     "large": (parent(**LARGE), "served", ""),
     "large and busy": (parent(conditions=["Ready Unknown Progressing"], **LARGE), "unknown", "does not list all"),
+    "an unreadable status": (parent(rollout={"phase": "Later"}), "unknown", "its status cannot be read"),
     "an invalid spec": (parent(spec={"scope": "Galaxy"}), "unknown", "its spec is not valid"),
 }
 

@@ -11,7 +11,7 @@ from apis.kind import Parent
 from apis.reasons import Reason
 from apis.record import SHARED, Record
 from policy.overview.grid import columns_of, matching, rows_of
-from policy.overview.states import State, assess, parent_standing, unit_standings
+from policy.overview.states import State, parent_standing, state_of, unit_standings
 from tests.support.build import ref
 
 
@@ -86,9 +86,7 @@ def test_a_unit_that_failed_to_render_has_a_failed_row(unit: str, failed: list[s
 
 def test_a_target_that_is_not_ok_is_never_shown_as_applied() -> None:
     for reason in set(Reason) - {Reason.SUCCEEDED}:
-        state, remedy = assess(record("a", "x", reason=reason))
-        assert state is not State.APPLIED
-        assert remedy
+        assert state_of(record("a", "x", reason=reason)) is not State.APPLIED
 
 
 @pytest.mark.parametrize(

@@ -56,7 +56,7 @@ def test_only_a_permitted_user_confirms_and_only_the_shown_removals(stage, sign_
     parent = withdrawn(stage, first, second)
     admin, auditor = sign_in(), sign_in("auditor", READ)
     for address in (f"/?namespace={stage.home}", path(parent)):
-        pages = [shows(user, address, "Removals wait for a confirmation.").text for user in (admin, auditor)]
+        pages = [shows(user, address, "keeping 2 old targets").text for user in (admin, auditor)]
         assert [path(parent, "confirm") in page for page in pages] == [True, False]
         assert "namespaces may be missing" not in pages[0]
     assert 'name="action"' not in shows(auditor, path(parent, "confirm"), "You cannot confirm this").text
