@@ -256,7 +256,8 @@ def test_a_deleted_owner_waits_for_its_targets_and_outlives_the_cleanup(shop: Sh
     shop.settled(owner, Group("held", [config_map("a", finalizers=["example.com/hold"])], OPEN))
     waiting = shop.reconcile(shop.delete(owner))
     assert (waiting.ready, waiting.finalized, waiting.requeue_after) == (False, False, 1.0)
-    assert waiting.message.startswith(f"waiting for the deletion of 1 target: ConfigMap {shop.home}/a;")
+    assert waiting.message.startswith(f"waiting for the deletion of 1 target: ConfigMap {shop.home}/a: ")
+    assert "the finalizer example.com/hold" in waiting.message
     shop.api.merge_patch(shop.find("a"), {"metadata": {"finalizers": None}}).expect(200)
     assert shop.settled(owner, maps("never")).finalized
     live = shop.stage.read(owner)
