@@ -10,8 +10,9 @@ from apis.problems import Blocked, Gone, Problem, Stale
 from apis.reasons import Reason
 from manager.overview.annotating import annotate
 from manager.overview.confirming import confirm, read_confirmations
+from manager.web.changes import read_changes
 from manager.web.page import Page
-from manager.web.rollouts import read_drawing
+from manager.web.rollouts import read_stages
 from manager.web.subjects import fetch_parent, may_patch
 from policy.findings.finding import Action
 from policy.kube.conditions import ready_of
@@ -36,7 +37,9 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
     render = partial(page.render, "action", problem, parent=parent, verb=verb, allowed=await may_patch(viewer, parent))
     try:
         if verb != Action.CONFIRM:
-            return render(offer=offer(parent, verb), drawing=await read_drawing(viewer, parent), ready=ready_of(parent.status))
+            offered, stages = offer(parent, verb), await read_stages(viewer, parent)
+            changes = None if verb == "pause" else await read_changes(page, parent)  # a pause must not wait for a plan
+            return render(offer=offered, stages=stages, changes=changes, ready=ready_of(parent.status))
         load = partial(read_confirmations, viewer.cluster, parent)
         waiting = await viewer.cached((parent.uid, "confirmations"), load, version=parent.resource_version)
     except Blocked as obstacle:

@@ -1,4 +1,4 @@
-"""The overview: the controller's health, and the findings of `copyhold status`."""
+"""The overview: the findings of `copyhold status`."""
 
 import asyncio
 from collections.abc import Sequence
@@ -6,10 +6,8 @@ from collections.abc import Sequence
 from aiohttp import web
 
 from apis.problems import Blocked
-from manager.overview.controller_health import read_health
 from manager.web import permit_list
 from manager.web.page import Page
-from manager.web.review import is_too_long
 from manager.web.subjects import PARENT_KINDS, may_patch, read_subjects
 from policy.findings.collect import KINDS, findings
 from policy.findings.finding import Action, Finding
@@ -31,23 +29,18 @@ async def _reads_parents(page: Page) -> bool:
 async def show(page: Page) -> web.Response:
     """The findings in one namespace, or in all."""
     viewer = page.viewer
-    subjects, controller, namespaces = await asyncio.gather(
-        read_subjects(page, KINDS),
-        viewer.cached("health", lambda: read_health(viewer.cluster, viewer.now())),
-        viewer.all_namespaces(),
-    )
+    subjects, namespaces = await asyncio.gather(read_subjects(page, KINDS), viewer.all_namespaces())
     part = page.slice(findings(subjects.items, viewer.now(), page.namespace))
     rows = await with_permissions(page, part.shown)
-    return page.render("overview", subjects=subjects, controller=controller, namespaces=namespaces, part=part, rows=rows)
+    return page.render("overview", subjects=subjects, namespaces=namespaces, part=part, rows=rows)
 
 
 async def with_permissions(page: Page, found: Sequence[Finding]) -> list[tuple[Finding, bool]]:
-    """Each finding, and whether the user may take its action."""
+    """Each finding, and whether the user gets its button. The page of a request says who can approve it."""
 
     async def may_act(finding: Finding) -> bool:
         if finding.action is Action.REVIEW:
-            why = await permit_list.approval_refusal(page, finding.subject.object)
-            return why is None or is_too_long(why)
+            return True
         return finding.action is not None and await may_patch(page.viewer, finding.subject)
 
     return list(zip(found, await asyncio.gather(*map(may_act, found)), strict=True))

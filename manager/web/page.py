@@ -1,7 +1,9 @@
 """One request for a page: its user, its links, its form and its response."""
 
+import asyncio
 import re
 from collections.abc import Mapping, Sequence
+from dataclasses import field
 from math import ceil
 from typing import Any, Generic, TypeVar
 
@@ -45,6 +47,7 @@ class Site:
     root: str
     cluster_name: str
     shared: bool = False
+    planning: asyncio.Lock = field(default_factory=asyncio.Lock)  # one plan runs at a time
 
 
 @value_class

@@ -19,7 +19,7 @@ CHECK_SECONDS = 5.0
 """How long a list waits for its dry runs. They continue after that, so that a slow webhook does not hide the Active permits."""
 
 
-async def approval_refusal(page: Page, permit: Manifest) -> Problem | None:
+async def _approval_refusal(page: Page, permit: Manifest) -> Problem | None:
     """Why the user cannot approve a permit of a list, or None."""
     reloaded = page.request.headers.get("Cache-Control") in ("max-age=0", "no-cache")  # the user's roles may have changed
     try:
@@ -34,7 +34,7 @@ async def show(page: Page) -> web.Response:
     found = await viewer.find(await client.resource(viewer.session("")), page.namespace)
     permits = sorted(found.items, key=lambda each: (each["metadata"]["creationTimestamp"], each["metadata"]["name"]))
     undecided = [each for each in permits if awaits_review(each)]
-    refusals = await asyncio.gather(*(approval_refusal(page, each) for each in undecided))
+    refusals = await asyncio.gather(*(_approval_refusal(page, each) for each in undecided))
     gaps = [found.gap]
     if unknown := [each for each in refusals if isinstance(each, Unavailable)]:
         gaps.append(f"Copyhold could not check whether you can approve {counted(len(unknown), 'permit')}: {unknown[0]}")

@@ -13,12 +13,11 @@ from manager.permits.snapshot.compare import key_of
 from manager.permits.snapshot.layout import targets_of
 from manager.permits.status import phase_of, status_of
 from manager.web.viewer import Viewer
+from policy.overview.manifests import HIDDEN
 from policy.permits.fail_safe import without_timers
 from policy.permits.schedule import UNDECIDED
 from policy.ssa.fields import at, steps
 from policy.ssa.masking import is_secret, mask_targets
-
-HIDDEN = "(hidden)"
 
 
 class Diff(NamedTuple):
@@ -75,13 +74,18 @@ def diff_lines(row: Manifest, target: Manifest, live: Manifest | None) -> Iterat
     # A position in a merged list need not be the position in the manifest, so the whole list is compared.
     for path in dict.fromkeys(re.sub(r"\[\d+\].*", "", each) for each in row.get("paths") or ()):
         value = HIDDEN if is_secret(target) and steps(path)[:1] == ("data",) else at(target, steps(path))
-        before, after = _lines(at(live, steps(path))), _lines(value)
-        yield f"@ {path}"
-        for tag, start, end, first, last in SequenceMatcher(None, before, after).get_opcodes():
-            yield from (f"{' ' if tag == 'equal' else '-'} {line}" for line in before[start:end])
-            yield from (f"+ {line}" for line in after[first:last] if tag != "equal")
+        yield from field_diff(path, at(live, steps(path)), value)
         if value is None:
             yield "  (not in the manifest: the API server sets or removes this field)"
+
+
+def field_diff(path: str, old: Any, new: Any) -> Iterator[str]:
+    """The path of a field, and the lines of both values."""
+    before, after = _lines(old), _lines(new)
+    yield f"@ {path}"
+    for tag, start, end, first, last in SequenceMatcher(None, before, after).get_opcodes():
+        yield from (f"{' ' if tag == 'equal' else '-'} {line}" for line in before[start:end])
+        yield from (f"+ {line}" for line in after[first:last] if tag != "equal")
 
 
 def _lines(value: Any) -> list[str]:

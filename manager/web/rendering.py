@@ -3,6 +3,7 @@
 import re
 from collections.abc import Mapping
 from datetime import datetime
+from itertools import starmap
 from typing import Any
 from unicodedata import category
 
@@ -25,6 +26,7 @@ from policy.permits.schedule import time_limit
 from policy.plan.messages.failures import counted, some
 
 _JOINERS = "\N{ZERO WIDTH JOINER}\N{ZERO WIDTH NON-JOINER}"  # Persian, Indic scripts and emoji need them
+_CODE_OR_TIME = re.compile(r"(`[^`\n]+`|(?<!\S)\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)")
 
 
 def visible(text: str) -> str:
@@ -36,8 +38,11 @@ def visible(text: str) -> str:
     return re.sub(f"[^\t\n\r -~{_JOINERS}]", replaced, text)
 
 
-def _utc(time: datetime | str) -> str:
-    return (format_time(time) if isinstance(time, datetime) else str(time)).replace("T", " ").replace("Z", " UTC")
+def _utc(time: datetime | str) -> Markup:
+    """A time in UTC, or nothing. The script converts it to the browser's time zone."""
+    stamp = format_time(time) if isinstance(time, datetime) else re.sub(r"\.\d+Z", "Z", str(time or ""))
+    text = stamp.replace("T", " ").replace("Z", " UTC")
+    return Markup('<time datetime="{0}" title="{1}">{1}</time>').format(stamp, text) if stamp else Markup()
 
 
 def breakable(text: str) -> Markup:
@@ -46,14 +51,25 @@ def breakable(text: str) -> Markup:
     def word(found: str) -> Markup:
         return Markup("<wbr>").join(re.split(r"(?=@)|(?<=[.:])(?=\w)", found) if re.search("@|^system:", found) else [found])
 
-    return Markup(" ").join(map(word, str(text).split(" ")))
+    return text if isinstance(text, Markup) else Markup(" ").join(map(word, str(text).split(" ")))
+
+
+def coded(message: str) -> Markup:
+    """A message of Copyhold, with its backticks as code and its times as local times. It is not for a user's text."""
+
+    def piece(number: int, text: str) -> Markup:
+        if number % 2 == 0:
+            return breakable(text)
+        return Markup("<code>{}</code>").format(text[1:-1]) if text.startswith("`") else _utc(text)
+
+    return Markup().join(starmap(piece, enumerate(_CODE_OR_TIME.split(str(message)))))
 
 
 @pass_context
 def _format_message(context: Context, message: Problem | str) -> Markup:
     """Format a message for the page. The API server's prefix is removed from a denial by Copyhold's webhook."""
     text = str(message).split('copyhold.dev" denied the request: ', 1)[-1] if isinstance(message, Problem) else str(message)
-    return breakable(for_browser(text, shared=bool(context.get("page")) and context["page"].is_shared))
+    return coded(for_browser(text, shared=bool(context.get("page")) and context["page"].is_shared))
 
 
 _TEMPLATES = Environment(
@@ -68,7 +84,7 @@ _TEMPLATES.filters |= {each.__name__: each for each in (approvers, count_approva
 _TEMPLATES.filters |= {
     each.__name__: each for each in (automatic_and_start, breakable, for_review, namespaces_of, obstacle, some)
 }
-_TEMPLATES.filters |= {each.__name__: each for each in (excess_of, period_of)}
+_TEMPLATES.filters |= {each.__name__: each for each in (coded, excess_of, period_of)}
 _TEMPLATES.filters |= {
     "explained": _format_message,
     "span": span,

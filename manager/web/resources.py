@@ -2,8 +2,9 @@
 
 from aiohttp import web
 
+from manager.web.changes import read_changes
 from manager.web.page import Page
-from manager.web.rollouts import read_drawing
+from manager.web.rollouts import read_stages
 from manager.web.subjects import PARENT_KINDS, fetch_parent, may_patch, read_subjects
 from manager.web.targets import may_reach, read_targets
 from policy.findings.collect import findings
@@ -52,7 +53,8 @@ async def show_parent(page: Page) -> web.Response:
         findings=findings([parent], viewer.now()),
         allowed=await may_patch(viewer, parent),
         paused=Requests.of(parent.annotations).paused,
-        drawing=await read_drawing(viewer, parent),
+        stages=await read_stages(viewer, parent),
+        changes=await read_changes(page, parent) if page.query("changes") else None,
         targets=targets,
         state=state,
         rows=rows,

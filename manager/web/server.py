@@ -17,7 +17,7 @@ from apis.problems import Gone, Invalid, Problem
 from apis.reasons import Reason
 from manager.transport.listener import all_addresses
 from manager.transport.proxy import authority
-from manager.web import actions, namespaces, overview, permit_list, report, request_form, resources, review
+from manager.web import actions, namespaces, overview, permit_list, report, request_form, resources, review, target_page
 from manager.web.guard import HOST, Guard, add_headers
 from manager.web.page import Page, Site, http_status
 from manager.web.sign_in import SignIn
@@ -54,6 +54,8 @@ ROUTES: tuple[tuple[str, str, View], ...] = (
     ("GET", "/resources", resources.list_parents),
     ("GET", "/resources/{kind}/{name}", resources.show_parent),
     ("GET", "/resources/{kind}/{namespace}/{name}", resources.show_parent),
+    ("GET", "/targets/{kind}/{name}", target_page.show),
+    ("GET", "/targets/{kind}/{namespace}/{name}", target_page.show),
     ("GET", "/actions/{verb}/{kind}/{name}", actions.show),
     ("POST", "/actions/{verb}/{kind}/{name}", actions.act),
     ("GET", "/actions/{verb}/{kind}/{namespace}/{name}", actions.show),
@@ -148,6 +150,7 @@ async def _show(view: View, page: Page) -> web.Response:
                 page.viewer.session("").paused()
             else:
                 await page.viewer.check_connection()
+                await page.viewer.check_controller()
             return await view(page)
     except TimeoutError:
         return page.render("loading")

@@ -21,6 +21,7 @@ from manager.kube.published_settings import controller_namespace, read_binding
 from manager.kube.resources import NAMESPACES
 from manager.kube.watch import WatchState, follow
 from manager.kube.watch_view import Replace
+from manager.overview.controller_health import ControllerHealth, Health, read_health
 from manager.permit_client.client import MAX_NAMESPACES, PERMIT
 from manager.permit_client.session import HOME, Session
 from manager.transport.client import Client
@@ -69,6 +70,7 @@ class Viewer:
         self.namespaces = list(dict.fromkeys(namespaces)) or [endpoint.namespace or HOME]
         self.home = self.namespaces[0]  # where the user last found templates
         self.actor: Manifest = {}  # known after `check_connection`
+        self.controller: ControllerHealth | None = None  # known after `check_controller`
         self.notices: list[tuple[str, str]] = []  # the tone and text of each notice for the next page
         self.forms: dict[str, Manifest] = {}  # by path: the template of each request form that was shown
         self.deleted: deque[Manifest] = deque(maxlen=100)  # the last versions of deleted permits, the newest first
@@ -123,6 +125,13 @@ class Viewer:
                 ) from None
             raise
         self.actor = self.actor or actor_of(await self.cluster.user_info())
+
+    async def check_controller(self) -> None:
+        """Update the controller's health. All pages of the user share one result for `CACHE_SECONDS`."""
+        try:
+            self.controller = await self.cached("health", lambda: read_health(self.cluster, self.now()))
+        except Problem as problem:
+            self.controller = ControllerHealth(Health.UNKNOWN, str(problem))
 
     async def cached(
         self, key: Hashable, load: Callable[[], Awaitable[T]], *, version: str = "", seconds: float = CACHE_SECONDS

@@ -52,6 +52,7 @@ function show(page) {
     return;
   }
   const focused = document.activeElement;
+  localize(page);
   document.title = page.title;
   patch(find(".top > nav"), find(".top > nav", page)); // the placeholder of the first page does not know its section
   patch(live, find("#live", page));
@@ -106,7 +107,25 @@ function setText(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-// Countdowns
+// Times
+
+const ZONE = new Intl.DateTimeFormat(undefined, { timeZoneName: "short" });
+
+/** A time in the browser's zone, such as 2026-03-01 13:00:00 GMT+1. */
+function localTime(stamp) {
+  const time = new Date(stamp);
+  if (Number.isNaN(time.getTime())) return stamp;
+  const shifted = new Date(time - time.getTimezoneOffset() * 60000).toISOString();
+  const zone = ZONE.formatToParts(time).find(({ type }) => type === "timeZoneName").value;
+  return `${shifted.slice(0, 10)} ${shifted.slice(11, 19)} ${zone}`;
+}
+
+/** The server writes all times in UTC. */
+function localize(page) {
+  for (const time of page.querySelectorAll("time:not(.countdown)")) setText(time, localTime(time.dateTime));
+  for (const time of page.querySelectorAll(".countdown")) time.title = localTime(time.dateTime);
+  for (const cell of page.querySelectorAll("[data-applied]")) cell.dataset.applied = localTime(cell.dataset.applied);
+}
 
 function tick() {
   for (const time of live.querySelectorAll(".countdown")) {
@@ -121,13 +140,24 @@ function tick() {
 
 // The grid
 
+/** Like `setText`, with the parts in backticks as code. */
+function setMessage(element, text) {
+  if (element.dataset.message === text) return;
+  element.dataset.message = text;
+  const code = (part) => Object.assign(document.createElement("code"), { textContent: part });
+  element.replaceChildren(...text.split(/`([^`\n]+)`/).map((part, index) => (index % 2 ? code(part) : part)).filter(Boolean));
+}
+
 function showCell() {
   const cell = (selected && document.getElementById(selected)) || find(".grid button");
   if (find("#cell")) find("#cell").hidden = !cell;
   if (!cell) return;
   for (const other of live.querySelectorAll(".grid [tabindex='0']")) other.tabIndex = -1;
   cell.tabIndex = 0;
-  for (const field of live.querySelectorAll("[data-shows]")) setText(field, cell.dataset[field.dataset.shows]);
+  for (const field of live.querySelectorAll("[data-shows]")) setMessage(field, cell.dataset[field.dataset.shows]);
+  const address = new URL(find("#open-target").href);
+  address.searchParams.set("target", cell.dataset.target);
+  find("#open-target").href = address;
   find("[data-shows=reason]").className = `badge ${cell.className}`;
 }
 
@@ -168,6 +198,7 @@ live.addEventListener("click", select); // Safari does not focus a clicked butto
 live.addEventListener("keydown", move);
 
 if (find("main > .notice.good")) sessionStorage.removeItem(DRAFT);
+localize(document);
 settle();
 setInterval(tick, 500);
 keepFresh();

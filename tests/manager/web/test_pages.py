@@ -3,19 +3,24 @@
 import asyncio
 import re
 from dataclasses import replace
+from pathlib import Path
 from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from apis.copyhold.resourcepermit import KIND as PERMIT
+from apis.kind import Parent
 from apis.meta import PAUSE_ROLLOUT
 from apis.problems import Forbidden, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.resources import CONFIG_MAPS
-from manager.web import request_form, review, server
+from manager.overview.controller_health import ControllerHealth, Health
+from manager.web import overview, request_form, review, server
 from manager.web.page import Page
 from manager.web.preview import diff_lines
-from manager.web.rendering import breakable, visible
+from manager.web.rendering import breakable, coded, visible
+from manager.web.subjects import Subjects
 from manager.web.viewer import Found
 from policy.inventory import StoredInventory, plan_write
 from policy.permits.conditions import with_ready
@@ -252,6 +257,63 @@ async def test_only_a_shared_console_offers_to_sign_out(served, monkeypatch, sha
     text = (await served.client.get(GRID)).text
     assert ('/sign-out"><button>Sign out' in text, "copyhold plan gtr/" in text) == (shared, not shared)
     assert 'aria-current="page">Resources' in text
+
+
+@pytest.mark.parametrize(
+    ("health", "text"),
+    [
+        (ControllerHealth(Health.DOWN, "no Leases"), "The controller is down: no Leases"),
+        (ControllerHealth(Health.UNKNOWN, "not allowed"), "Controller health unknown"),
+        (Unavailable("no answer"), "Controller health unknown"),
+    ],
+)
+@pytest.mark.usefixtures("waiting")
+async def test_every_page_shows_the_health_of_the_controller_from_one_read(served, monkeypatch, health, text) -> None:
+    monkeypatch.setattr("manager.web.viewer.read_health", read := AsyncMock(side_effect=[health]))
+    served.client.headers["Copyhold-Refresh"] = "1"
+    for path in ("/overview", "/resources", GRID, "/permits", "/permits/shop/x", "/missing"):
+        page = (await served.client.get(path)).text
+        assert (page.count(text), 'id="live" class="outdated"' in page) == (1, "down" in text)
+    assert read.call_count == 1
+
+
+async def test_a_request_has_its_button_for_any_reader_and_its_reason_stays_text(served, waiting, monkeypatch) -> None:
+    waiting["spec"]["reason"] = "run `this`"
+    review.client.refusal.return_value = Forbidden("no reviewer")
+    monkeypatch.setattr(overview, "read_subjects", AsyncMock(return_value=Subjects([Parent(PERMIT, waiting)], [])))
+    text = (await served.client.get("/overview")).text
+    assert [part for part in ("Review…", "run `this`") if part not in text] == []
+
+
+@pytest.mark.parametrize(
+    ("message", "markup"),
+    [
+        ("run `a <b>`, or `c`", "run <code>a &lt;b&gt;</code>, or <code>c</code>"),
+        ("one ` <b>", "one ` &lt;b&gt;"),
+        ("`a 2026-03-01T12:00:00Z`", "<code>a 2026-03-01T12:00:00Z</code>"),
+        (
+            "until 2026-03-01T12:00:00Z.",
+            'until <time datetime="2026-03-01T12:00:00Z" title="2026-03-01 12:00:00 UTC">2026-03-01 12:00:00 UTC</time>.',
+        ),
+    ],
+)
+def test_a_message_has_its_commands_as_code_and_its_times_as_elements(message: str, markup: str) -> None:
+    assert coded(message) == markup
+
+
+def test_only_known_elements_scroll_or_lack_an_underline_and_every_link_has_an_address() -> None:
+    """A keyboard must reach what scrolls, colour alone must not mark a link in a text, and a faded link is hard to read."""
+    folder = Path(server.__file__).parent
+    rules = re.findall(r"^\s*([^{}\n]+?) \{([^{}]*)\}", (folder / "static/console.css").read_text(), re.MULTILINE)
+
+    def selectors(declaration: str) -> list[str]:
+        return [selector for selector, body in rules if declaration in body]
+
+    assert selectors("overflow: auto") == [".menu > :is(nav, div)", ".columns > aside", ".scroll"]
+    assert selectors("text-decoration: none") == ["nav a, .brand, .tiles a", "button, .button"]
+    assert selectors("opacity") == [".busy form button", "button:disabled"]
+    links = [link for path in folder.glob("templates/*") for link in re.findall("<a [^>]*", path.read_text())]
+    assert [link for link in links if not re.match(r'<a( [\w-]+="[^"]*")* href="', link)] == []
 
 
 def test_email_address_may_wrap_at_its_dots_and_its_at_sign() -> None:

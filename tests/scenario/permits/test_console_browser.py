@@ -3,6 +3,7 @@
 import re
 import shutil
 from collections.abc import Callable, Iterator
+from datetime import datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -56,7 +57,7 @@ def visit(browser: Browser, console: Start) -> Iterator[Visit]:
         page.on("console", lambda said: "Content Security Policy" in said.text and faults.append(said.text))
         page.on("request", lambda request: request.url.startswith(root) or faults.append(request.url))
         page.goto(served.address)
-        page.wait_for_selector("#live > :not(#loading)")  # without JavaScript, the placeholder starts another navigation
+        page.wait_for_selector("#live:not(:has(#loading))")  # without JavaScript, the placeholder starts another navigation
         return page
 
     yield open_
@@ -78,7 +79,7 @@ def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, c
     binding = role_binding("temporary", permits.home, "cluster-admin", "{{ request.username }}")
     targets = group(binding, config_map("note", {"note": "{{ params.note }}"}))
     template = permits.template("debug", targets, paramSchema=schema, defaultDuration="1h", keepFor="24h")
-    alice, bob = visit(console(requester)), visit(console(permits.bob), width=360)
+    alice, bob = visit(console(requester), timezone_id="Asia/Kathmandu"), visit(console(permits.bob), width=360)
     expect(bob.get_by_text("Nothing to review")).to_be_visible()
     assert bob.context.cookies("http://127.0.0.1:8080/") == []  # what a port-forward would receive
 
@@ -110,6 +111,8 @@ def test_a_permit_is_requested_reviewed_approved_and_expires(permits: Permits, c
 
     expect(alice.locator(".clock")).to_have_text(re.compile(r"Ends\s+in 2\dm \d+s"))
     expect(alice.locator("#duration")).to_contain_text("30m from 2")
+    start = datetime.fromisoformat(permits.stage.read(permit)["status"]["active"]["from"]) + timedelta(hours=5, minutes=45)
+    expect(alice.locator("#duration time").first).to_have_text(f"{start:%Y-%m-%d %H:%M:%S} GMT+5:45")
     bob.locator("#account summary").click()
     expect(bob.locator("#account").get_by_text("system:authenticated")).to_be_in_viewport(ratio=1)
     review = permits.stage.read(permit)["status"]["review"]
@@ -146,7 +149,7 @@ def test_the_facts_and_the_buttons_fit_the_first_screen_of_a_phone(permits: Perm
         assert page.locator("#approve").bounding_box()["height"] >= 44
         expect(page.locator(".grants").first).to_be_hidden()
         page.locator("#rules > summary").click()
-        expect(page.locator("#rules h3")).to_have_text(users)
+        expect(page.locator("#rules h2")).to_have_text(users)
         check_layout(page)
 
 
@@ -173,7 +176,7 @@ def test_an_open_review_keeps_the_comment_and_never_swaps_the_request(permits: P
 
     permits.patch(permit, by=permits.reviewer("erin"), phase="Denied", review={"message": "too long"}).expect(200)
     expect(page.get_by_text("the last version of a deleted permit")).to_be_visible()
-    expect(page.locator("#live .notice.bad")).to_contain_text("too long")
+    expect(page.locator("#live .notice.bad:not(#down)")).to_contain_text("too long")
 
 
 @pytest.mark.soak
@@ -202,6 +205,9 @@ def test_a_failing_target_is_first_in_the_grid_until_it_is_fixed(permits: Permit
     expect(page.locator("h1")).to_contain_text("Ready")
     expect(page.locator(".grid button")).to_have_class(["applied"] * 4)
     expect(page.get_by_role("button", name=f"ConfigMap {good}/settings")).to_be_focused()
+
+    page.get_by_role("link", name="Manifest and Events").click()
+    expect(page.locator("#manifest")).to_contain_text(f"namespace: {good}")
 
     served.process.terminate()
     served.process.wait()

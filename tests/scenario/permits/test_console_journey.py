@@ -1,5 +1,7 @@
 """A user ends each wait from the first page, in Chromium. The test leaves screenshots of each page in its `tmp_path`."""
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
@@ -79,7 +81,7 @@ def test_each_wait_ends_in_two_steps_from_the_first_page(permits, stage, console
 
     page.goto("")
     finding(manual).get_by_role("link", name="Promote").click()
-    expect(page.locator("#changes")).to_contain_text("becomes 2.8")
+    expect(page.locator("#changes")).to_contain_text(re.compile(r'- "2\.7"\s*\+ "2\.8"'))
     stage.edit(manual, resources=settings("proxy", "2.9"))
     expect(page.locator("#changed")).to_be_visible()
     expect(page.locator("#decide button:enabled")).to_have_count(0)

@@ -1,15 +1,17 @@
 """The overview, the actions on parents and the page of a namespace, in the shared console."""
 
 import re
+from html import unescape
 
 import pytest
 
 from apis.meta import CONFIRM_PRUNE, PAUSE_ROLLOUT, RESUME_ROLLOUT
 from manager.web import actions
+from policy.ssa.payload import LAST_APPLIED
 from tests.scenario.removal.manifests import CONFIRM, claim, deleted, once, reports
 from tests.scenario.test_status_and_confirm import withdrawn
 from tests.support.api import eventually, ref
-from tests.support.console import press
+from tests.support.console import MARKUP, press
 from tests.support.rollouts import CANARY, PRODUCTION, running, version
 from tests.support.shared_console import sharing
 from tests.support.stage import config_map, group
@@ -19,15 +21,20 @@ READ = ["get", "list", "watch"]
 
 @pytest.fixture
 def sign_in(stage, server):
-    """Signs in a user who has these verbs on all kinds, in one namespace or in all."""
+    """Signs in a user who has these verbs on these resources, in one namespace or in all."""
     with sharing(server) as console:
 
-        def signed_in(word="admin", verbs=("*",), namespace=""):
-            stage.grant_user(stage.name(word), [{"apiGroups": ["*"], "resources": ["*"], "verbs": list(verbs)}], namespace)
+        def signed_in(word="admin", verbs=("*",), namespace="", resources=("*",)):
+            rule = {"apiGroups": ["*"], "resources": ["pods", *resources], "verbs": list(verbs)}
+            stage.grant_user(stage.name(word), [rule], namespace)
             eventually(lambda: stage.api.as_user(stage.name(word)).list("v1", "Pod", namespace or stage.home).expect(200))
             return console.signed_in(stage.name(word))
 
         yield signed_in
+
+
+def target_path(parent, target):
+    return f"/targets/globaltenantresources.copyhold.dev/{parent['metadata']['name']}?target={target}"
 
 
 def path(parent, verb=""):
@@ -39,7 +46,7 @@ def shows(browser, address, *texts):
 
     def check():
         page = browser.get(address)
-        words = " ".join(re.sub("<[^>]*>", " ", page.text).split())
+        words = " ".join(unescape(re.sub("<[^>]*>", " ", page.text)).split())
         assert [text for text in texts if text not in words] == [], words
         return page
 
@@ -75,13 +82,14 @@ def test_only_a_permitted_user_confirms_and_only_the_shown_removals(stage, sign_
     deleted(stage, first)
 
 
-def test_a_promotion_shows_the_fields_and_acts_only_on_that_change(stage, sign_in):
+def test_a_promotion_shows_both_values_and_acts_only_on_that_change(stage, sign_in):
     fleet, _ = running(stage, 2, version("1"), canary=CANARY)
     admin, address = sign_in(), path(fleet.parent, "promote")
     fleet.change(version("2"), stages=[PRODUCTION])
-    old = shows(admin, address, ".data.v becomes 2", "spec edited", f"production needs a promotion Wave 2 ○ {fleet.spaces[0]}")
+    diff = f'apply ConfigMap app in {fleet.spaces[0]} @ .data.v - "1" + "2"'
+    old = shows(admin, address, diff, "spec edited", f"production needs a promotion Wave 2 ○ {fleet.spaces[0]}")
     fleet.change(version("3"))
-    new = shows(admin, address, ".data.v becomes 3")
+    new = shows(admin, address, '- "1" + "3"')
     assert [press(admin, page, "promote").status_code for page in (old, new)] == [409, 303]
     eventually(lambda: fleet.values() == "3 3")
 
@@ -98,9 +106,56 @@ def test_a_rollout_shows_no_value_from_a_secret(stage, sign_in):
     manager.idle()
     stage.api.merge_patch(source, {"stringData": {"key": "sesame-2"}}).expect(200)
     admin = sign_in()
-    rollout = shows(admin, path(fleet.parent), ".data.v differs", "does not read the data of a Secret", "source changed")
-    namespace = shows(admin, f"/namespaces/{fleet.spaces[0]}", "Secret copy")
-    assert not re.search("sesame|c2VzYW1l", rollout.text + namespace.text)
+    hidden = "The values are hidden"
+    address, space = path(fleet.parent, "promote"), fleet.spaces[0]
+    app = target_path(fleet.parent, f"ConfigMap {space}/app")
+    pages = [
+        shows(admin, address, f"ConfigMap app in {space} @ .data.v {hidden}", f"Secret copy in {space} @ .data.v {hidden}"),
+        shows(admin, f"/namespaces/{space}", "Secret copy"),
+        shows(admin, app, hidden, "v: (hidden)"),
+    ]
+    fleet.change(group(config_map("app", {"v": "plain"})))  # only the earlier spec has read the Secret
+    pages += [shows(admin, address, "remove Secret copy", f"@ .data.v {hidden}"), shows(admin, app, hidden)]
+    assert not re.search("sesame|c2VzYW1l", "".join(page.text for page in pages))
+
+
+@pytest.mark.e2e
+def test_a_promotion_names_what_the_user_may_not_read(stage, sign_in):
+    fleet, _ = running(stage, 2, version("before"), canary=CANARY)
+    fleet.change(version("after"), stages=[PRODUCTION])
+    fleet.reaches(waitingFor="Promotion")
+    parents = ["globaltenantresources", "tenants", "targetrecords"]
+    for word, resources, text in (
+        ("one", parents, "The changes are unknown. you may not list namespaces"),
+        ("two", [*parents, "namespaces"], "you may not get configmaps"),
+    ):
+        page = shows(sign_in(word, resources=resources), path(fleet.parent, "promote"), text)
+        assert "- before" not in page.text
+        assert 'value="promote"' in page.text
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_a_target_shows_its_manifest_and_its_events_as_far_as_the_user_may_read_them(stage, sign_in):
+    stage.manager()
+    secret = ref("v1", "Secret", "app", stage.home) | {"stringData": {"key": "sesame"}}
+    parent = once(stage, "baseline", group(config_map("app", {"v": "plain"}, stage.home), secret, policy={"protect": False}))
+    stage.api.merge_patch(
+        secret | {"stringData": {}}, {"metadata": {"annotations": {LAST_APPLIED: "sesame", "a": "sesame"}}}
+    ).expect(200)
+    for kind in ("ConfigMap", "Secret"):
+        about = {"apiVersion": "v1", "kind": kind, "name": "app", "namespace": stage.home}
+        fields = {"involvedObject": about, "type": "Warning", "reason": f"Odd{kind}", "message": MARKUP, "count": 3}
+        stage.create(ref("v1", "Event", kind.lower(), stage.home) | fields)
+
+    admin, address = sign_in(), target_path(parent, f"ConfigMap {stage.home}/app")
+    page = shows(admin, address, "v: plain", "Warning OddConfigMap", "3 times").text
+    assert not re.search("OddSecret|managedFields|<img src=x", page)
+    page = shows(admin, target_path(parent, f"Secret {stage.home}/app"), "kind: Secret", "neither the data", "OddSecret").text
+    assert not re.search("sesame|c2VzYW1l", page)
+    auditor = sign_in("auditor", READ, resources=["globaltenantresources"])
+    assert "plain" not in shows(auditor, address, "You may not read ConfigMap", "You may not read the Events").text
+    assert admin.get(target_path(parent, "ConfigMap kube-system/other")).status_code == 404
 
 
 @pytest.mark.e2e
