@@ -9,6 +9,7 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.record import Record
 from apis.values import value_class
+from manager.common.plan_memory import PlanMemory
 from manager.controller.cache import Cache
 from manager.controller.inventories import Inventories
 from manager.controller.target_limit import TargetLimit
@@ -54,6 +55,7 @@ class Planner:
     platform: Preset = NO_PRESET
     listed: ListedTargets | None = None  # the reader and the previewer use it
     permit_keep_for: str | None = None  # the controller's default, if it is known
+    memory: PlanMemory | None = None  # limits each plan, in a process that serves several users
 
     @property
     def only_renders(self) -> bool:
@@ -87,6 +89,7 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
         check_create=planner.preview.check_create if isinstance(planner.preview, DryRun) else None,
         limit=TargetLimit(cache, {}, planner.max_tenant_targets).apply,
         confirms_data=planner.confirms_data,
+        memory=planner.memory,
     )
 
 

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.problems import Forbidden, Gone, ImpersonationDenied, Invalid, Problem
+from manager.common.plan_memory import PlanMemory
 from manager.dryrun.layer import Layer
 from manager.dryrun.preview import Preview, preview_of
 from manager.dryrun.user_reads import UserReads
@@ -35,7 +36,10 @@ from policy.rollout.progress import Phase, Progress
 from policy.tenancy import TenantSource
 
 PLAN_SECONDS = 30.0
-"""The time limit of a plan. The plans of all users take turns, because each one starts a process that renders."""
+"""The time limit of a plan, with its wait. The users take turns, because each plan starts a process that renders."""
+
+PLAN_BYTES = 128 * 2**20
+"""The limit of a plan's sources and manifests, so that one tenant cannot exhaust the memory of the shared console."""
 
 KEEP_SECONDS = 120.0
 """How long an open page keeps a plan while its rollout stands still."""
@@ -75,7 +79,7 @@ async def read_changes(page: Page, parent: Parent) -> Changes | None:
 async def _read(viewer: Viewer, parent: Parent, turn: asyncio.Lock) -> Changes:
     omissions: list[Omission] = []
     try:
-        async with turn, asyncio.timeout(PLAN_SECONDS):
+        async with asyncio.timeout(PLAN_SECONDS), viewer.planning, turn:
             report = await _plan(viewer, parent, omissions.append)
     except TimeoutError:
         return Changes([], [f"The plan takes more than {PLAN_SECONDS:.0f} seconds: run `copyhold plan {parent.argument}`."])
@@ -114,6 +118,7 @@ async def _plan(viewer: Viewer, parent: Parent, omit: Callable[[Omission], None]
         omit=omit,
         max_tenant_targets=settings.get("max_tenant_targets", MAX_TENANT_TARGETS),
         platform=settings.get("platform", NO_PRESET),
+        memory=PlanMemory(PLAN_BYTES),
     )
     try:
         return (await plan(planner, [f"{parent.kind.kind}/{parent.namespace}/{parent.name}"]))[0]

@@ -75,6 +75,7 @@ class Viewer:
         self.forms: dict[str, Manifest] = {}  # by path: the template of each request form that was shown
         self.deleted: deque[Manifest] = deque(maxlen=100)  # the last versions of deleted permits, the newest first
         self.requests = 0  # the number of browser requests in progress
+        self.planning = asyncio.Lock()  # the user has one place in the queue of all plans
         self._cache: dict[Hashable, tuple[str, asyncio.Future[Any]]] = {}
         self._watched: dict[tuple[Resource, str], tuple[dict[str, Manifest], asyncio.Task[None]]] = {}
         self._tasks: set[asyncio.Future[Any]] = set()

@@ -6,7 +6,7 @@ from html import unescape
 import pytest
 
 from apis.meta import CONFIRM_PRUNE, PAUSE_ROLLOUT, RESUME_ROLLOUT
-from manager.web import actions
+from manager.web import actions, changes
 from policy.ssa.payload import LAST_APPLIED
 from tests.scenario.removal.manifests import CONFIRM, claim, deleted, once, reports
 from tests.scenario.test_status_and_confirm import withdrawn
@@ -80,6 +80,17 @@ def test_only_a_permitted_user_confirms_and_only_the_shown_removals(stage, sign_
 
     assert press(admin, shows(admin, path(parent, "confirm"), "Confirm 1 removal"), "confirm").status_code == 303
     deleted(stage, first)
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize(("limit", "text"), [("PLAN_BYTES", "have more than 0 MiB"), ("PLAN_SECONDS", "The plan takes more")])
+def test_a_plan_beyond_a_limit_is_named_and_blocks_no_promotion(stage, sign_in, monkeypatch, limit, text):
+    monkeypatch.setattr(changes, limit, 0)
+    fleet, _ = running(stage, 2, version("1"), canary=CANARY)
+    fleet.change(version("2"), stages=[PRODUCTION])
+    admin = sign_in()
+    page = shows(admin, path(fleet.parent, "promote"), "The changes are unknown", text, "production needs a promotion")
+    assert press(admin, page, "promote").status_code == 303
 
 
 def test_a_promotion_shows_both_values_and_acts_only_on_that_change(stage, sign_in):
