@@ -271,12 +271,29 @@ def _tenants(intent: Intent, world: Tenancy) -> tuple[str, ...]:
 
 
 def how_to_join(namespace: str, world: Tenancy) -> str:
-    """The remedy for a namespace without a Tenant."""
+    """The remedy for a tenant, who may neither create a Tenant nor assign a namespace."""
     if world.source is TenantSource.CAPSULE:
         return f"add it to a Capsule Tenant, so that it has {CAPSULE_MEMBER}"
     if namespace in world.namespaces and capsule.TENANT_LABEL in labels_of(world.namespaces[namespace]):
         return USE_CAPSULE
-    return f"add the labels that a Tenant selects (by default {TENANT_LABEL}: <tenant>)"
+    unlabelled = f"ask an administrator to add the labels that a Tenant selects (by default {TENANT_LABEL}: <tenant>)"
+    return ineffective_label(namespace, world) or unlabelled
+
+
+def ineffective_label(namespace: str, world: Tenancy) -> str:
+    """Why the tenant label has not assigned a namespace to a Tenant, and the remedy. Empty if it has, or if there is no label."""
+    if world.source is TenantSource.CAPSULE or namespace in world.owner or namespace not in world.namespaces:
+        return ""
+    tenant = labels_of(world.namespaces[namespace]).get(TENANT_LABEL)
+    if not tenant or is_accounts_namespace(world.namespaces[namespace]):
+        return ""
+
+    label = f"the label {TENANT_LABEL} of {namespace} names Tenant {tenant}"
+    if tenant in world.unclear:
+        return f"{label}, which has an invalid spec: ask an administrator to correct it"
+    if tenant in world.tenants:
+        return f"{label}, which selects other labels: ask an administrator to add the labels of its spec.namespaceSelector"
+    return f"{label}, which does not exist: ask an administrator to create that Tenant, or to correct the label"
 
 
 def _is_open(intent: Intent, world: Tenancy, name: str, reserved: frozenset[str]) -> bool:

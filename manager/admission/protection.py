@@ -359,7 +359,7 @@ _VARIABLES = {
     "remedy": (
         "variables.permits.size() > 0 || variables.holder.contains('the resourcepermit ')"
         " ? variables.locked + ' while the permit is active. ' + variables.withoutPermit + variables.expire"
-        " : variables.change + variables.backup + '. For other options, run: ' + variables.explain"
+        " : variables.change + variables.backup + '. If the parent is deleted, or for other options, run: ' + variables.explain"
     ),
 }
 

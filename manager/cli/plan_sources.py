@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, replace
@@ -147,6 +148,12 @@ class PlanSources:
         return Accounts(self.default_account or unused, self.namespace, frozenset(self.allowed_accounts), families)
 
     @property
+    def places(self) -> str:
+        """The options with which another command reads the same files and the same cluster."""
+        options = (*(("-f", path) for path in self.paths), ("--kubeconfig", self.kubeconfig), ("--context", self.context))
+        return " ".join(f"{flag} {shlex.quote(value)}" for flag, value in options if value is not None)
+
+    @property
     def offline(self) -> bool:
         """Whether only the files are used."""
         return bool(self.paths) and self.kubeconfig is None and self.context is None
@@ -235,6 +242,7 @@ async def _planner(
         given=None if cluster is None else GivenObjects(keys, Overlay(cluster, Folder(), listed)),
         listed=listed,
         permit_keep_for=view.permit_keep_for,
+        rbac_options=view.places,
     )
 
 

@@ -56,6 +56,7 @@ class Planner:
     listed: ListedTargets | None = None  # the reader and the previewer use it
     permit_keep_for: str | None = None  # the controller's default, if it is known
     memory: PlanMemory | None = None  # limits each plan, in a process that serves several users
+    rbac_options: str = ""  # `PlanContext.rbac_options`
 
     @property
     def only_renders(self) -> bool:
@@ -90,6 +91,7 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
         limit=TargetLimit(cache, {}, planner.max_tenant_targets).apply,
         confirms_data=planner.confirms_data,
         memory=planner.memory,
+        rbac_options=planner.rbac_options,
     )
 
 

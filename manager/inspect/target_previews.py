@@ -115,7 +115,7 @@ class TargetPreviews:
         parent, server = self._prediction.parent, self._planner.preview
         is_collected = parent.deleting and parent.kind.family in (Family.V1, Family.LEGACY)
         if decision.verb == Verb.REMOVE and not is_collected and isinstance(server, DryRun):
-            await server.check_delete(decision, self._owner, parent.argument)
+            await server.check_delete(decision, self._owner, self._owner.argument)
 
     async def _is_created(self, namespace: str) -> bool:
         async with self._checking_namespace:

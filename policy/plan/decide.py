@@ -311,11 +311,11 @@ def _decide_unmanaged(item: Item, desired: Desired, live: Live, owner: Owner) ->
     if item.below and not item.staying and desired.as_source is None:
         message = of_tenant([hold.title for hold in item.below], may_take=not owner.temporary)
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, message)
-    message = foreign(desired, disposable=not (item.held or owner.temporary), deleted=_deleted_parents(item, live, owner))
+    message = foreign(desired, disposable=not (item.held or owner.temporary), deleted=deleted_parents(item, live, owner))
     return Decision(item, Verb.CONFLICT, Reason.FOREIGN, message)
 
 
-def _deleted_parents(item: Item, live: Live, owner: Owner) -> set[str]:
+def deleted_parents(item: Item, live: Live, owner: Owner) -> set[str]:
     """The UIDs of the parents that the object names, except those that exist and manage it, or that have to yield it."""
     named = {hold.parent for hold in live.holdings} | {origin.parent for origin in live.origins if origin.is_about(item.key)}
     return named - {owner.parent, *(hold.parent for hold in (*item.held, *item.below))}
@@ -328,7 +328,7 @@ def _take_over(item: Item, desired: Desired, live: Live, verb: Verb, owner: Owne
     """
     if item.staying:
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, NOT_TAKEN)
-    deleted = _deleted_parents(item, live, owner)
+    deleted = deleted_parents(item, live, owner)
     origins = (origin for origin in live.origins if owner.local or not origin.title.startswith(LOCAL_TITLE))
     if any(origin.parent in deleted and origin.title != owner.title and origin.is_about(item.key) for origin in origins):
         return Decision(item, Verb.CONFLICT, Reason.FOREIGN, left_behind(deleted, "this parent takes it over"))

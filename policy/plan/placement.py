@@ -219,7 +219,7 @@ def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
         if where.namespaced_parent and not where.trusted:
             message = (
                 f"{what}: cluster-scoped kind {ref.api_version}/{ref.kind} is not allowed in a TenantResource: "
-                "use a GlobalTenantResource"
+                "ask an administrator to use a GlobalTenantResource"
             )
             raise Invalid(Reason.CLUSTER_SCOPED, message)
         return ""

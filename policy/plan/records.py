@@ -10,8 +10,8 @@ from apis.reasons import KEPT, Reason
 from apis.record import MESSAGE_LIMIT, SHARED, Record
 from policy.kube.conditions import cut
 from policy.kube.timestamps import format_time
-from policy.plan.decide import OLD_KEYS, TRIED, Decision, Item, Owner, Verb, conflict_basis, spares_keys
-from policy.plan.messages.remedies import field_taken
+from policy.plan.decide import OLD_KEYS, TRIED, Decision, Item, Owner, Verb, conflict_basis, deleted_parents, spares_keys
+from policy.plan.messages.remedies import field_taken, left_behind
 from policy.plan.ownership.exceptions import override_message
 from policy.plan.ownership.precedence import locks, sharing_note
 from policy.plan.ownership.provenance import is_managed
@@ -326,6 +326,9 @@ def _may_be_due_to_clients(problem: Problem, item: Item, owner: Owner) -> bool:
 
 def _conflict_message(problem: Conflict, item: Item, desired: Desired, owner: Owner) -> str:
     held = "; ".join(f"{field} is owned by field manager {manager!r}" for field, manager in sorted(problem.fields.items()))
+    deleted = deleted_parents(item, item.live, owner) if item.live is not None and not owner.temporary else set()
+    if blocking := {uid for uid in deleted if any(manager.endswith(f"/{uid}") for manager in problem.fields.values())}:
+        return f"{held}: {left_behind(blocking, field_taken(desired, (), permit=False))}"
     local = [hold.manager for hold in item.below]
     return f"{held}: {field_taken(desired, problem.fields.values(), permit=owner.temporary, local=local)}"
 

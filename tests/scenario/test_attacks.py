@@ -375,7 +375,7 @@ def test_tenant_resource_cannot_create_any_cluster_scoped_kind(stage: Stage, for
     beside = group(config_map("beside", {"a": "1"}))
     parent = stage.tenant_resource("seizes", namespace, FORMS[form](kinds), beside)
     ready = stage.ready(parent, "False")
-    assert "is not allowed in a TenantResource: use a GlobalTenantResource" in ready["message"]
+    assert "is not allowed in a TenantResource: ask an administrator to use a GlobalTenantResource" in ready["message"]
     assert stage.condition(parent, "Stalled")["status"] == "True"
     reasons = {item["kind"]: item["status"]["reason"] for item in stage.items(parent).values()}
     assert reasons == {one["kind"]: "ClusterScopedKind" for one in kinds} | {"ConfigMap": "Succeeded"}

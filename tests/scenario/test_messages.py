@@ -40,7 +40,7 @@ def test_a_missing_service_account_is_reported_until_it_exists(stage: Stage, fie
     stage.service_account("runer")
     message = stage.nudge(parent)["message"]
     assert f"ServiceAccount {stage.home}/runer cannot " in message
-    assert f": apply the output of `copyhold rbac gtr/{parent['metadata']['name']}`" in message
+    assert f": an administrator must apply the output of `copyhold rbac gtr/{parent['metadata']['name']}`" in message
 
 
 @pytest.mark.soak

@@ -21,6 +21,7 @@ from manager.reconcile.rendering.sources import Inputs
 from policy.agenda.batching import is_among
 from policy.plan.decide import Item
 from policy.plan.former_hooks import sparing_hooks
+from policy.plan.messages.denials import rbac_argument
 from policy.plan.ownership.exceptions import with_overrides
 from policy.plan.ownership.precedence import possible_kin
 from policy.plan.ownership.provenance import without_unproven
@@ -108,7 +109,7 @@ def _live_reader(plan_ctx: PlanContext, parent: Parent, actor: Actor) -> LiveRea
         plan_ctx.created_by,
         kin,
         plan_ctx.optimistic,
-        parent.argument,
+        rbac_argument(parent, plan_ctx.rbac_options),
     )
 
 

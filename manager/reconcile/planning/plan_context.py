@@ -88,6 +88,7 @@ class PlanContext:
     keeps_roles: Callable[[Parent], bool] = lambda _parent: False  # its generated roles are deleted, and wait for it
     deleted_roles: Callable[[Parent], Sequence[Key]] = lambda _parent: ()  # the prune roles that stay for its targets
     memory: PlanMemory | None = None  # for the parents that tenants write
+    rbac_options: str = ""  # the options of a command that name its files and its cluster
 
     @property
     def reserved(self) -> frozenset[str]:

@@ -36,6 +36,7 @@ from policy.plan.for_each.item_edits import ItemDigests, selection_digests, with
 from policy.plan.gate import Open, gate
 from policy.plan.groups import CurrentGroups
 from policy.plan.messages.bindings import literal_roles
+from policy.plan.messages.denials import rbac_argument
 from policy.plan.messages.hints import Finding, ScopeHints, scope_hints
 from policy.plan.order import Plan, in_apply_order
 from policy.plan.ownership.restore import await_restore, is_restored, origin_title
@@ -118,7 +119,9 @@ async def plan_units(
         units = [unit for unit in units if unit.namespace not in closed]
 
     async def rendered() -> tuple[Inputs, Rendering]:
-        inputs = Inputs(plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note)
+        inputs = Inputs(
+            plan_ctx.reader, plan_ctx.renderer, parent, intent, plan_ctx.tenancy, actor, plan_ctx.note, plan_ctx.rbac_options
+        )
         inputs = replace(inputs, common=reads, records=records, only_items=_items_by_unit(request.units))
         return inputs, await render(plan_ctx, inputs, intent, owner, units, records, request.now)
 
@@ -232,6 +235,7 @@ async def _decide(
         async for item in paced(items)
     ]
     decided, wait = await_restore(decided, parent, world.namespaces, now)
+    owner = replace(owner, argument=rbac_argument(parent, plan_ctx.rbac_options))
     return Plan(owner, in_apply_order(decided, temporary=owner.temporary)), wait
 
 

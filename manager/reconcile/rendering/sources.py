@@ -23,6 +23,7 @@ from manager.reconcile.rendering.bases import Bases
 from manager.reconcile.rendering.subject import Purpose, Subject
 from manager.render.documents import visible
 from manager.render.pool import Renderer
+from policy.plan.messages.denials import rbac_argument
 from policy.plan.messages.hints import Finding, query_finding
 from policy.plan.sources.feedback import Screened, cycle_finding, distinction, reads_own_output, screen
 from policy.record_index import RecordIndex
@@ -76,6 +77,7 @@ class Inputs:
     tenancy: Tenancy
     actor: Actor
     note: Callable[[str], None] = lambda _text: None
+    rbac_options: str = ""  # `PlanContext.rbac_options`
     sources: dict[Source, set[str]] = field(default_factory=dict)
     unserved: bool = False  # a queried kind is not served yet, so it cannot be watched
     findings: dict[str, list[Finding]] = field(default_factory=dict)  # by unit
@@ -269,7 +271,7 @@ class Inputs:
             return await reads[source]
         except Forbidden as problem:
             # `copyhold rbac` does not cover the ServiceAccount that reads the parameters of an instance.
-            argument = self.parent.argument if self.parent.traits.has_groups else ""
+            argument = rbac_argument(self.parent, self.rbac_options) if self.parent.traits.has_groups else ""
             raise await self._denials.explain(self.reader, problem, argument) from None
 
     async def _fetch(self, source: Source, step: Step | None) -> list[Manifest]:

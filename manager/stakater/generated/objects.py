@@ -13,6 +13,7 @@ from manager.reconcile.applying.denials import Denials
 from manager.reconcile.planning.live import current_resource, resource_of
 from manager.reconcile.rendering.sources import Inputs
 from policy.kube.capabilities import ServedKind
+from policy.plan.messages.denials import rbac_argument
 from policy.ssa.masking import is_secret
 from policy.ssa.payload import normalise
 from policy.stakater.generated.existing import looked_up, without_token, without_unapplied_keys
@@ -98,7 +99,8 @@ class OwnObjects:
             try:
                 live = await reader.get(resource, key.namespace, key.name, actor=self._inputs.actor)
             except Forbidden as problem:
-                raise await self._denials.explain(reader, problem, self._inputs.parent.argument) from None
+                argument = rbac_argument(self._inputs.parent, self._inputs.rbac_options)
+                raise await self._denials.explain(reader, problem, argument) from None
             self._live[key, resource.version] = without_token(live) if live else None
         return self._live[key, resource.version]
 

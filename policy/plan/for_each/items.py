@@ -167,7 +167,7 @@ def check_namespace(
         return
     what = f"{target.sources[0]}: {target.ref}"
     if confined and (world.owner.get(namespace) != unit.tenant or is_reserved(namespace, reserved)):
-        remedy = "set metadata.namespace to one of its namespaces, or use a GlobalTenantResource"
+        remedy = "set metadata.namespace to one of its namespaces, or ask an administrator to use a GlobalTenantResource"
         raise Blocked(Reason.FOREIGN_NAMESPACE, f"{what}: a TenantResource stays inside Tenant {unit.tenant}: {remedy}")
     if world.reserves(namespace, reserved) and namespace != item_key(target.item).namespace and not _states(group, namespace):
         remedy = "correct the item, or write that name in metadata.namespace"

@@ -39,7 +39,7 @@ def for_target(denial: Denial, decision: Decision, owner: Owner) -> Denial:
     argument = "" if owner.local else owner.argument
     if not is_binding(decision.key):
         return replace(denial, argument=argument)
-    grant = "grant it the verb bind on that role"
+    grant = f"{'ask an administrator to ' if owner.local else ''}grant it the verb bind on that role"
     if argument and owner.traits.has_groups and not owner.temporary:
         grant = f"to allow that role, add its name to the parent's annotation {BIND_ROLES}, and {rbac_remedy(argument, grant)}"
     return replace(
@@ -71,7 +71,8 @@ def missing_role(problem: Problem, decision: Decision, owner: Owner) -> Blocked 
     may_name_binding = name == decision.key.name and decision.verb is not Verb.CREATE
     if not names_role or may_name_binding:
         return None
-    return Blocked(Reason.SOURCE_MISSING, f"{_role_title(desired)} does not exist: create it, or correct roleRef.name")
+    create = "create it" if text_at(desired.manifest, "roleRef", "kind") == "Role" else "an administrator must create it"
+    return Blocked(Reason.SOURCE_MISSING, f"{_role_title(desired)} does not exist: correct roleRef.name, or {create}")
 
 
 def _role_name(binding: Desired) -> str:

@@ -4,6 +4,7 @@ import re
 from collections.abc import Sequence
 
 from apis.intent import Identity
+from apis.kind import Parent
 from apis.problems import Forbidden, Problem
 from apis.reasons import Reason
 from apis.suggest import did_you_mean
@@ -25,9 +26,14 @@ _RULE = re.compile(r'(?:Resources|NonResourceURLs):\["(?P<resource>[^"]+)"[^{}]*
 _LISTED = 120  # characters of the missing permissions
 
 
+def rbac_argument(parent: Parent, options: str) -> str:
+    """The arguments with which `copyhold rbac` reads the same version of a parent as a command with these options."""
+    return f"{parent.argument} {options}".rstrip() if parent.argument else ""
+
+
 def rbac_remedy(argument: str, by_hand: str) -> str:
     """The remedy for a missing permission or ServiceAccount. It is `by_hand` if there is no `Parent.argument`."""
-    return f"apply the output of `copyhold rbac {argument}`" if argument else by_hand
+    return f"an administrator must apply the output of `copyhold rbac {argument}`" if argument else by_hand
 
 
 def see_rbac(argument: str) -> str:

@@ -23,7 +23,7 @@ _DETAILS = tuple(
     for pattern in (
         r"(?:^|(?<=: ))spec\.resources\[\d+\][^\s,:]*(?:, line [^:]*)?: ",  # the field path
         r" \(for [^()]*\)",  # the targets
-        r"(?<=\?) If not, (?:create it|apply the output)[^;]*",  # the second remedy for a misspelt ServiceAccount
+        r"(?<=\?) If not, (?:create it|an administrator must)[^;]*",  # the second remedy for a misspelt ServiceAccount
         r"(?<=namespaces) \([^()]* more\)",  # an incomplete list of namespaces
         r"(?<=: )(?:[A-Z][a-z]+)+: ",  # the reason
         r"(?<=: )(?:[A-Z][A-Za-z0-9.]+ [^\s:]+/[^\s:]+: )(?=ServiceAccount )",  # the object that a ServiceAccount may not read

@@ -25,6 +25,7 @@ from policy.tenancy import (
     Unit,
     exact_names,
     in_scope,
+    ineffective_label,
     matches,
     select,
     serves,
@@ -99,7 +100,10 @@ def _rescope(intent: Intent, scope: str) -> str:
     return f"{'' if intent.scope.tenants is None else 'remove spec.tenantSelector and '}set spec.scope: {scope}"
 
 
-def _assign(intent: Intent, world: Tenancy) -> str:
+def _assign(intent: Intent, world: Tenancy, names: Iterable[str] = ()) -> str:
+    """The remedy for these namespaces without a Tenant."""
+    if labelled := next(filter(None, (ineffective_label(name, world) for name in names)), ""):
+        return labelled
     capsule = world.source is TenantSource.CAPSULE
     how = f"they need {CAPSULE_MEMBER}" if capsule else f"by default with the label {TENANT_LABEL}=<tenant>"
     return f"add namespaces to a Tenant ({how}), or {_rescope(intent, 'AllNamespaces')}{_or_capsule(world)}"
@@ -146,7 +150,7 @@ class _Scope:
         namespaces = self._world.namespaces.items()
         found = sorted(name for name, namespace in namespaces if not terminating(namespace) and matches(group, namespace))
         if free := [name for name in found if name not in self._world.owner]:
-            remedy = _assign(self._intent, self._world)
+            remedy = _assign(self._intent, self._world, free)
             return f"matches namespaces without a Tenant ({_format_names(free)}), which are not served: {remedy}"
         if found:
             return f"matches only namespaces of Tenants that are not selected ({_format_names(found)}): check spec.tenantSelector"
@@ -156,7 +160,7 @@ class _Scope:
         if self._intent.scope.home:
             return f"are not in Tenant {self._selection.tenants[0]}: correct the names"
         if self._intent.scope.kind == ScopeKind.NAMESPACE and any(name in self._world.namespaces for name in names):
-            return f"are not in a selected Tenant: {_assign(self._intent, self._world)}"
+            return f"are not in a selected Tenant: {_assign(self._intent, self._world, names)}"
         return "do not exist: correct the names, or create the namespaces"
 
     def expected(self, group: Group) -> frozenset[str]:
@@ -176,7 +180,8 @@ class _Scope:
         wanted = (name for name in self.withheld if name not in expected and matches(group, world.namespaces[name]))
         left = [name for name in wanted if name not in units or not serves(group, units[name], world)]
         if left and self._intent.scope.home:
-            yield f"left out {_format_names(left)}: a TenantResource never serves reserved namespaces; use a GlobalTenantResource"
+            remedy = "ask an administrator to use a GlobalTenantResource"
+            yield f"left out {_format_names(left)}: a TenantResource never serves reserved namespaces; {remedy}"
             return
 
         if system := [name for name in left if name not in self._reserved]:

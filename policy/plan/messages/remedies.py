@@ -21,7 +21,8 @@ NOT_TAKEN = (
 def left_behind(parents: Collection[str], then: str) -> str:
     """The message for an object with the labels of these deleted parents. Their protection would refuse any other remedy."""
     commands = " and ".join(f"`copyhold release --parent {uid}`" for uid in sorted(parents))
-    return f"a deleted parent left the object behind: unless you restore that parent, run {commands}, and then {then}"
+    remedy = f"unless you restore that parent, an administrator must run {commands}; then {then}"
+    return f"a deleted parent left the object behind: {remedy}"
 
 
 def foreign(desired: Desired, *, disposable: bool, deleted: Collection[str] = ()) -> str:
@@ -36,9 +37,19 @@ def foreign(desired: Desired, *, disposable: bool, deleted: Collection[str] = ()
             group = desired.groups[0].path
             return f"{what}: add {desired.key.namespace} to {group}.namespaceNames.exclude"
         return f"{what}: {RENAME}"
-    may_be_orphan = disposable and not desired.own_unit and desired.policy.deletion is Deletion.ORPHAN
-    remedy = TAKE if may_be_orphan else ADOPT
+    may_be_orphan = not desired.own_unit and desired.policy.deletion is Deletion.ORPHAN
+    # With Merge alone, the earlier writer still owns the equal values, so the next change would be a conflict.
+    if not disposable:
+        remedy = ADOPT
+    elif may_be_orphan or deleted or _is_copy(desired):
+        remedy = TAKE
+    else:
+        remedy = f"{ADOPT}, and policy.force: true to overwrite its values"
     return left_behind(deleted, remedy) if deleted else f"the object exists and is not managed by this parent: {remedy}"
+
+
+def _is_copy(desired: Desired) -> bool:
+    return all(".namespacedItems[" in source for source in desired.sources)
 
 
 def of_tenant(titles: Sequence[str], *, may_take: bool) -> str:
@@ -57,7 +68,7 @@ def field_taken(desired: Desired, managers: Collection[str], *, permit: bool, lo
         remedy = "set the same value in both parents, or remove the field from one"
     elif desired.is_in_cycle:
         remedy = "delete the field from the object, or merge in one direction only: policy.force undoes no edit in a cycle"
-    elif all(".namespacedItems[" in source for source in desired.sources):
+    elif _is_copy(desired):
         remedy = force
     else:
         remedy = f"remove the field from the template, or {force}"

@@ -146,7 +146,7 @@ def test_a_refusal_names_object_parent_and_remedy(bench: Bench, settings: Manife
     assert message.partition("request: ")[2] == (
         f"ConfigMap settings in namespace {bench.namespace} is protected by the tenantresource with UID f00d: "
         "remove the object from the spec of the parent. "
-        f"For other options, run: copyhold explain ConfigMap/settings -n {bench.namespace}"
+        f"If the parent is deleted, or for other options, run: copyhold explain ConfigMap/settings -n {bench.namespace}"
     )
 
 

@@ -284,7 +284,7 @@ def test_refusal_names_the_parent_and_the_remedy() -> None:
         " denied request: ConfigMap c in namespace blue is protected by the tenantresource with UID f00d:"
         " to allow changes of other fields,"
         " set policy.protection: Fields in the spec of the parent."
-        " For other options, run: copyhold explain ConfigMap/c -n blue"
+        " If the parent is deleted, or for other options, run: copyhold explain ConfigMap/c -n blue"
     )
 
 

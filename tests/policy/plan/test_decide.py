@@ -902,7 +902,7 @@ def test_every_verb_is_produced_by_a_row() -> None:
 
 def test_conflict_message_names_one_remedy() -> None:
     message = decide(item(WANT, THEIRS), OWNER).message
-    remedy = "set policy.creation: Merge to adopt it"
+    remedy = "set policy.creation: Merge to adopt it, and policy.force: true to overwrite its values"
     assert message == "the object exists and is not managed by this parent: " + remedy
 
 

@@ -125,7 +125,7 @@ def test_placed_document_has_its_unit_resource_and_source() -> None:
             where(namespaced=True),
             Reason.CLUSTER_SCOPED,
             "rbac.authorization.k8s.io/v1/ClusterRole settings: cluster-scoped kind rbac.authorization.k8s.io/v1/ClusterRole "
-            "is not allowed in a TenantResource: use a GlobalTenantResource",
+            "is not allowed in a TenantResource: ask an administrator to use a GlobalTenantResource",
             id="a cluster-scoped kind from a tenant",
         ),
         pytest.param(
@@ -134,7 +134,7 @@ def test_placed_document_has_its_unit_resource_and_source() -> None:
             where(namespaced=True),
             Reason.CLUSTER_SCOPED,
             "rbac.authorization.k8s.io/v1/ClusterRole settings: cluster-scoped kind rbac.authorization.k8s.io/v1/ClusterRole "
-            "is not allowed in a TenantResource: use a GlobalTenantResource",
+            "is not allowed in a TenantResource: ask an administrator to use a GlobalTenantResource",
             id="with a namespace on it",
         ),
         pytest.param(
