@@ -1,5 +1,6 @@
-"""The messages in the status of a GlobalTenantResource or TenantResource, and how a user follows each."""
+"""The messages about a GlobalTenantResource or TenantResource, and how a user follows each."""
 
+import json
 from typing import Any
 
 import yaml
@@ -7,14 +8,18 @@ import yaml
 from apis.intent import Identity
 from apis.meta import CONFIRM_PRUNE, TENANT_LABEL
 from apis.reasons import Reason
+from manager.dryrun.files import parse
 from tests.scenario.remedies.scene import GLOBAL, LOCAL, Row, Scene
-from tests.support.api import Manifest, ref
+from tests.support.api import Manifest, Reply, ref
+from tests.support.policies import refused
+from tests.support.printed_rbac import Printed, apply_printed
 from tests.support.stage import RBAC, VERSION, config_map, group
 
 X = config_map("x", {"applied": "1"})
 Y = config_map("y", {"applied": "1"})
 OPEN = {"protect": False}
 MERGE = {"creation": "Merge"}
+WITH_SECRET = group(X, ref("v1", "Secret", "x"))
 
 
 def source(**fields: Any) -> Manifest:
@@ -242,7 +247,14 @@ def kept_for_another(scene: Scene) -> None:
 def younger_tenant(scene: Scene) -> None:
     """The Tenant takes the place of the parent."""
     selector = {"namespaceSelector": {"matchLabels": {"of": scene.stage.mark}}}
+    scene.ready(group(X))
+    scene.others = [scene.parent]
     scene.parent = scene.stage.create(ref(VERSION, "Tenant", scene.stage.name("young")) | {"spec": selector})
+
+
+def back_to_parent(scene: Scene) -> None:
+    """The Tenant must be Ready too, but only the parent has targets."""
+    scene.parent, scene.others = scene.others[0], [scene.parent]
 
 
 def weak_account(scene: Scene) -> None:
@@ -251,10 +263,86 @@ def weak_account(scene: Scene) -> None:
     scene.create(group(X), serviceAccount={"name": "weak"} | ({"namespace": scene.a} if scene.kind == GLOBAL else {}))
 
 
-def grant(scene: Scene) -> None:
-    """Grant the verbs that a target needs."""
-    rule = {"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get", "create", "patch", "delete"]}
-    scene.stage.grant(Identity(scene.a, "weak"), [rule])
+def apply_rbac(scene: Scene) -> None:
+    """Apply the output of the command in the message."""
+    printed = scene.run_advised("rbac").stdout
+    apply_printed(scene.stage, Printed([manifest for _, manifest in parse("output", printed) if manifest], ""))
+    scene.stage.nudge(scene.parent)  # instead of the back-off
+
+
+def new_kind_in_file(scene: Scene) -> None:
+    """The ServiceAccount has the roles for the stored spec, and the file adds a Secret."""
+    weak_account(scene)
+    scene.says("copyhold rbac")
+    apply_rbac(scene)
+    live = scene.stage.read(scene.parent)
+    edited = ref(VERSION, scene.kind, live["metadata"]["name"]) | {"spec": live["spec"] | {"resources": [WITH_SECRET]}}
+    (scene.terminal.folder / "new parent.json").write_text(json.dumps(edited))
+
+
+def plan_file(scene: Scene) -> str:
+    """The plan of that file in the cluster."""
+    return scene.run(f"plan -f '{scene.terminal.folder}/new parent.json' --kubeconfig {scene.kubeconfig()}").output
+
+
+def left_behind(scene: Scene, *groups: Manifest) -> None:
+    """A parent is deleted without its finalizer, and the next one has these groups."""
+    scene.ready(group(X), word="first")
+    first, scene.parent = scene.parent, {}
+    scene.stage.managers[0].stop()
+    scene.api.merge_patch(first, {"metadata": {"finalizers": None}}).expect(200)
+    scene.api.delete(first).expect(200)
+    scene.stage.managers[0].start()
+    scene.keep(in_a(scene, config_map("x")) if groups[0]["targets"] == [X] else ref("v1", "Namespace", scene.a))
+    scene.create(*groups)
+
+
+def release(scene: Scene) -> None:
+    """Run the command in the message, and confirm it."""
+    scene.run_advised("release", "--yes")
+
+
+def equal_object(scene: Scene, **fields: Any) -> None:
+    """Another tool has written the same content, and its field manager owns the fields."""
+    scene.keep(scene.stage.create(config_map("x", X["data"], scene.b)))
+    scene.create(group(**fields))
+
+
+def edit_target(scene: Scene, data: Manifest) -> Reply:
+    """Edit the target in `a` as the tenant."""
+    with scene.as_tenant():
+        return scene.api.merge_patch(in_a(scene, X), {"data": data})
+
+
+def add_key(scene: Scene) -> Reply:
+    """Change nothing that the parent applies."""
+    return edit_target(scene, {"theirs": "1"})
+
+
+def for_x(scene: Scene, target: Manifest, namespace: str, **fields: Any) -> Manifest:
+    """A group whose item is the ConfigMap `x` in `a`, and whose target is in this namespace."""
+    placed = target | {"metadata": target["metadata"] | {"namespace": namespace}}
+    return only_a(scene, placed, forEach=source(namespace=scene.a, name="x"), **fields)
+
+
+def managed_by_tenant(scene: Scene) -> None:
+    """A TenantResource has created the object."""
+    scene.stage.service_account("default", scene.a, cluster_admin=True)
+    scene.stage.ready(scene.stage.tenant_resource("theirs", scene.a, group(config_map("x", {"theirs": "1"}))))
+    scene.create(group(X))
+
+
+def with_label(scene: Scene, tenant: str) -> None:
+    """The label of `a` names this Tenant."""
+    scene.label(scene.a, {TENANT_LABEL: tenant})
+    scene.create(only_a(scene, X))
+
+
+def create_tenant(scene: Scene, **spec: Any) -> str:
+    """Create the Tenant `lunar`, and return its name."""
+    tenant = scene.stage.tenant("lunar", of=scene.stage.mark)
+    scene.api.merge_patch(ref(VERSION, "Tenant", tenant), {"spec": spec}).expect(200)
+    return tenant
 
 
 def add_for_each(scene: Scene) -> None:
@@ -297,11 +385,16 @@ def _merge(scene: Scene) -> None:
     scene.regroup(policy=MERGE)
 
 
+def _adopt(scene: Scene) -> None:
+    scene.regroup(policy=MERGE | {"force": True})
+
+
 def _force(scene: Scene) -> None:
     scene.regroup(policy=OPEN | {"force": True})
 
 
 EXCLUDE = {"add {a} to spec.resources[0].namespaceNames.exclude": exclude_a}
+ADOPT = "to adopt it, and policy.force: true to overwrite its values"
 HARMFUL = ("delete it", "Merge to adopt", "TakeOver to")
 TAKE = {"creation": "TakeOver"}
 
@@ -327,20 +420,25 @@ ROWS = {
         Reason.FOREIGN,
         unmanaged,
         {
-            "set policy.creation: Merge to adopt it": lambda scene: (scene.keep(in_a(scene, X)), _merge(scene)),
+            ADOPT: lambda scene: (scene.keep(in_a(scene, X)), _adopt(scene)),
         },
     ),
     "unmanaged data": Row(
         Reason.FOREIGN,
         unmanaged_claim,
-        {"Merge to adopt it": _merge},
+        {ADOPT: _adopt},
         ("delete it",),
     ),
-    "adopted by another parent": Row(Reason.FOREIGN, adopted_by_another, {"Merge to adopt it": _merge}, ("delete it",)),
+    "adopted by another parent": Row(
+        Reason.FOREIGN, adopted_by_another, {"set policy.creation: Merge to adopt it": _merge}, ("delete it", "policy.force")
+    ),
     "edited field": Row(
         Reason.FIELD_TAKEN,
         edited_by_hand,
-        {"remove the field from the template": lambda scene: scene.regroup(targets=[config_map("x")]), "force: true": _force},
+        {
+            "remove the field from the template": lambda scene: scene.regroup(targets=[config_map("x")]),
+            "set policy.force: true to overwrite it": _force,
+        },
     ),
     "edited copy": Row(Reason.FIELD_TAKEN, edited_copy, {"set policy.force: true": _force}, ("template",)),
     "field of another parent": Row(
@@ -445,7 +543,7 @@ ROWS = {
         Reason.CLUSTER_SCOPED,
         lambda scene: scene.create(group(X, ref(f"{RBAC}/v1", "ClusterRole", scene.a))),
         {
-            "use a GlobalTenantResource": lambda scene: (
+            "ask an administrator to use a GlobalTenantResource": lambda scene: (
                 scene.regroup(targets=[X]),
                 scene.others.append(
                     scene.stage.global_resource("role", group(ref(f"{RBAC}/v1", "ClusterRole", scene.a)), scope="None")
@@ -504,28 +602,97 @@ ROWS = {
         Reason.NAMESPACE_CLAIMED,
         younger_tenant,
         {
-            "change the labels of the namespace": lambda scene: [scene.label(each, {"of": None}) for each in (scene.a, scene.b)],
-            "the selector of a Tenant": lambda scene: scene.edit(namespaceSelector=None),
+            "change the labels of the namespace": lambda scene: (
+                [scene.label(each, {"of": None}) for each in (scene.a, scene.b)],
+                back_to_parent(scene),
+            ),
+            "the selector of a Tenant": lambda scene: (scene.edit(namespaceSelector=None), back_to_parent(scene)),
         },
         kinds=(GLOBAL,),
     ),
-    "missing permission": Row(Reason.FORBIDDEN, weak_account, {"Forbidden": grant}),
+    "missing permission": Row(
+        Reason.FORBIDDEN, weak_account, {"an administrator must apply the output of `copyhold rbac ": apply_rbac}
+    ),
+    "new kind in a file": Row(
+        None,
+        new_kind_in_file,
+        {"apply the output of `copyhold rbac ": lambda scene: (apply_rbac(scene), scene.edit(resources=[WITH_SECRET]))},
+        kinds=(GLOBAL,),
+        hear=plan_file,
+    ),
+    "left behind": Row(
+        Reason.FOREIGN,
+        lambda scene: left_behind(scene, group(X)),
+        {"an administrator must run `copyhold release --parent ": lambda scene: (release(scene), scene.regroup(policy=TAKE))},
+        ("Merge",),
+    ),
+    "left behind under TakeOver": Row(
+        Reason.FOREIGN,
+        lambda scene: left_behind(scene, group(X, policy=TAKE)),
+        {"an administrator must run `copyhold release --parent ": release},
+    ),
+    "field of a deleted parent": Row(
+        Reason.FIELD_TAKEN,
+        lambda scene: left_behind(scene, group(config_map("x", {"applied": "2"}), policy=MERGE | OPEN)),
+        {
+            "an administrator must run `copyhold release --parent ": lambda scene: (
+                release(scene),
+                scene.regroup(policy=MERGE | {"force": True}),
+            )
+        },
+        ("both parents",),
+    ),
+    "equal object": Row(Reason.FOREIGN, lambda scene: equal_object(scene, targets=[X]), {ADOPT: _adopt}),
+    "equal copy": Row(
+        Reason.FOREIGN,
+        lambda scene: (
+            scene.stage.create(in_a(scene, X)),
+            equal_object(scene, namespacedItems=[source(namespace=scene.a, name="x")]),
+        ),
+        {"set policy.creation: TakeOver to manage it": lambda scene: scene.regroup(policy=TAKE)},
+        ("Merge",),
+    ),
+    "refused edit of another field": Row(
+        None,
+        lambda scene: scene.ready(group(X)),
+        {
+            "set policy.protection: Fields in the spec of the parent": lambda scene: (
+                scene.regroup(policy={"protection": "Fields"}),
+                scene.check_ready(),
+                add_key(scene).expect(200),
+            )
+        },
+        ("protect: false",),
+        hear=lambda scene: refused(add_key(scene), "copyhold-protection"),
+    ),
+    "refused edit of an applied field": Row(
+        None,
+        lambda scene: scene.ready(group(X)),
+        {"make the change in the spec of the parent": lambda scene: scene.regroup(targets=[X | {"data": {"applied": "2"}}])},
+        hear=lambda scene: refused(edit_target(scene, {"applied": "2"}), "copyhold-protection"),
+    ),
     "computed role": Row(
         Reason.FORBIDDEN,
         lambda scene: binds(scene, "{{ 'cluster-admin' }}"),
-        {"binding ClusterRole cluster-admin: grant it the verb bind on that role": grant_bind},
+        {"binding ClusterRole cluster-admin: ask an administrator to grant it the verb bind on that role": grant_bind},
         ("copyhold rbac", "Verbs:"),
         (LOCAL,),
     ),
     "role that a tenant lacks": Row(
-        Reason.FORBIDDEN, lambda scene: binds(scene, "cluster-admin"), {"the verb bind": grant_bind}, ("copyhold rbac",), (LOCAL,)
+        Reason.FORBIDDEN,
+        lambda scene: binds(scene, "cluster-admin"),
+        {"ask an administrator to grant it the verb bind": grant_bind},
+        ("copyhold rbac",),
+        (LOCAL,),
     ),
     "missing role": Row(
         Reason.SOURCE_MISSING,
-        lambda scene: binds(scene, scene.a),
+        lambda scene: (create_role(scene, scene.b), binds(scene, scene.a)),
         {
-            "SourceMissing: ClusterRole {a} does not exist: create it": lambda scene: create_role(scene, scene.a),
-            "correct roleRef.name": lambda scene: (create_role(scene, scene.b), scene.regroup(targets=[binding(scene.b)])),
+            "or an administrator must create it": lambda scene: create_role(scene, scene.a),
+            "SourceMissing: ClusterRole {a} does not exist: correct roleRef.name": lambda scene: scene.regroup(
+                targets=[binding(scene.b)]
+            ),
         },
         ("Stale",),
     ),
@@ -541,17 +708,58 @@ ROWS = {
         lambda scene: scene.create(group(first_value("namespace.metadata.labels.team"))),
         {
             "set the label": lambda scene: [scene.label(each, {"team": "red"}) for each in (scene.a, scene.b)],
-            "`default`": lambda scene: scene.regroup(targets=[first_value("namespace.metadata.labels.team | default('none')")]),
         },
+        kinds=(GLOBAL,),  # a tenant cannot label a namespace
+    ),
+    "missing label with a default": Row(
+        Reason.RENDER_FAILED,
+        lambda scene: scene.create(group(first_value("namespace.metadata.labels.team"))),
+        {"`default`": lambda scene: scene.regroup(targets=[first_value("namespace.metadata.labels.team | default('none')")])},
     ),
     "cycle": Row(Reason.DEPENDENCY_CYCLE, in_a_cycle, {"remove one of these entries": lambda scene: scene.edit(dependsOn=None)}),
     "no tenant": Row(
         Reason.NO_TENANT,
         without_tenant,
-        {"add the labels that a Tenant selects": lambda scene: scene.label(scene.a, {TENANT_LABEL: scene.tenant})},
+        {
+            "ask an administrator to add the labels that a Tenant selects": lambda scene: scene.label(
+                scene.a, {TENANT_LABEL: scene.tenant}
+            )
+        },
         kinds=(LOCAL,),
     ),
-    "cordon": Row(Reason.CORDONED, cordoned, {"set spec.cordoned: false": lambda scene: scene.edit(cordoned=False)}),
+    "label of a missing Tenant": Row(
+        Reason.NO_TENANT,
+        lambda scene: with_label(scene, scene.stage.name("lunar")),
+        {
+            "ask an administrator to create that Tenant": create_tenant,
+            "an administrator to create that Tenant, or to correct the label": lambda scene: scene.label(
+                scene.a, {TENANT_LABEL: scene.tenant}
+            ),
+        },
+        ("add the labels",),
+        (LOCAL,),
+    ),
+    "label that the Tenant ignores": Row(
+        Reason.NO_TENANT,
+        lambda scene: with_label(scene, create_tenant(scene, namespaceSelector={"matchLabels": {"lunar": scene.stage.mark}})),
+        {
+            "ask an administrator to add the labels of its spec.namespaceSelector": lambda scene: scene.label(
+                scene.a, {"lunar": scene.stage.mark}
+            )
+        },
+        ("by default",),
+        (LOCAL,),
+    ),
+    "selected namespace of a missing Tenant": Row(
+        Reason.SUCCEEDED,
+        lambda scene: with_label(scene, scene.stage.name("lunar")),
+        {"create that Tenant": create_tenant},
+        ("add namespaces to a Tenant",),
+        (GLOBAL,),
+    ),
+    "cordon": Row(
+        Reason.CORDONED, cordoned, {"set spec.cordoned: false to apply them": lambda scene: scene.edit(cordoned=False)}
+    ),
     "reserved namespace": Row(
         Reason.NAMESPACES_LEFT_OUT,
         reserved_by_label,
@@ -582,6 +790,44 @@ ROWS = {
                 ref(VERSION, "Tenant", scene.tenant), {"metadata": {"labels": {"other": scene.stage.mark}}}
             ),
         },
+        kinds=(GLOBAL,),
+    ),
+    "unselected Tenant": Row(
+        Reason.SUCCEEDED,
+        lambda scene: (
+            scene.label(scene.b, {TENANT_LABEL: create_tenant(scene)}),
+            scene.api.merge_patch(
+                ref(VERSION, "Tenant", scene.tenant), {"metadata": {"labels": {"of": None, "old": scene.stage.mark}}}
+            ),
+            scene.create(only_a(scene, X)),
+        ),
+        {
+            "selected ({a}): check spec.tenantSelector": lambda scene: scene.edit(
+                tenantSelector={"matchLabels": {"of": None, "old": scene.stage.mark}}
+            )
+        },
+        kinds=(GLOBAL,),
+    ),
+    "no name": Row(
+        Reason.INVALID,
+        lambda scene: scene.create(group(template="{apiVersion: v1, kind: ConfigMap, metadata: {generateName: x-}}")),
+        {"generateName is not supported: set metadata.name": lambda scene: scene.edit(resources=[group(X)])},
+    ),
+    "own item": Row(
+        Reason.INVALID,
+        lambda scene: (scene.existing(), scene.create(for_x(scene, X, scene.a, policy=MERGE))),
+        {"set policy.protect: false, so that its owner": lambda scene: scene.regroup(policy=MERGE | OPEN)},
+    ),
+    "item outside the tenant": Row(
+        None,
+        lambda scene: (scene.existing(), scene.create(for_x(scene, Y, scene.stage.home))),
+        {"set metadata.namespace to one of its namespaces": lambda scene: scene.regroup(targets=[in_a(scene, Y)])},
+        kinds=(LOCAL,),
+    ),
+    "object of a tenant's parent": Row(
+        Reason.FOREIGN,
+        managed_by_tenant,
+        {"set policy.creation: TakeOver to take it from that parent": lambda scene: scene.regroup(policy=TAKE)},
         kinds=(GLOBAL,),
     ),
     "copy onto itself": Row(

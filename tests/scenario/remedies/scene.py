@@ -1,23 +1,52 @@
 """A Tenant with two namespaces and one parent, in which a test provokes a message and follows its advice."""
 
 import json
-from collections.abc import Callable, Mapping
+import shlex
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Any
+from functools import partial
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from click.testing import CliRunner, Result
 
 from apis.meta import CONFIRM_PRUNE, PROTECTED
 from apis.reasons import Reason
-from tests.support.api import Manifest, eventually, ref
-from tests.support.stage import Stage, config_map
+from manager.cli.commands import main
+from tests.realserver.access import Access
+from tests.support.api import Api, Manifest, eventually, ref
+from tests.support.stage import GROUP, RBAC, Stage, config_map
 
 GLOBAL, LOCAL = "GlobalTenantResource", "TenantResource"
+
+WRITE = ["get", "list", "watch", "create", "update", "patch", "delete"]
+NAMESPACE_ADMIN = [
+    {"apiGroups": [""], "resources": ["configmaps", "secrets", "persistentvolumeclaims", "serviceaccounts"], "verbs": WRITE},
+    {"apiGroups": [""], "resources": ["serviceaccounts"], "verbs": ["impersonate"]},
+    {"apiGroups": [""], "resources": ["namespaces"], "verbs": ["get"]},
+    {"apiGroups": [RBAC], "resources": ["roles", "rolebindings"], "verbs": WRITE},
+    {"apiGroups": [GROUP], "resources": ["tenantresources"], "verbs": WRITE},
+]
+"""The rules of the built-in role `admin` for the kinds of these tests."""
+
+CHANGED = "Y2hhbmdlZA=="  # valid in a Secret too
+
+
+class Terminal(NamedTuple):
+    """What a command needs: the administrator's access, and a place for files."""
+
+    server: Access
+    folder: Path
 
 
 class Scene:
     """The parent serves the namespaces `a` and `b`. A TenantResource is in `a`."""
 
-    def __init__(self, stage: Stage, kind: str = GLOBAL) -> None:
-        self.stage, self.api, self.kind = stage, stage.api, kind
+    def __init__(self, stage: Stage, kind: str = GLOBAL, terminal: Terminal | None = None) -> None:
+        self.stage, self.kind, self._terminal = stage, kind, terminal
+        self.message = ""  # the last one that `says` has found
+        self._user: str | None = None
         self.tenant = stage.tenant(of=stage.mark)
         self.a, self.b = (stage.namespace(word, self.tenant, of=stage.mark) for word in "ab")
         if kind == LOCAL:
@@ -26,6 +55,49 @@ class Scene:
         self.others: list[Manifest] = []
         self._kept: list[tuple[Manifest, bool]] = []
         stage.manager(patience=0)
+
+    @property
+    def api(self) -> Api:
+        """The client of the user who acts now."""
+        return self.stage.api
+
+    @property
+    def terminal(self) -> Terminal:
+        """Only a scene that runs commands has one."""
+        assert self._terminal is not None
+        return self._terminal
+
+    @contextmanager
+    def as_tenant(self) -> Iterator[None]:
+        """Send all requests and run all commands as an admin of `a` and `b`, without any cluster-wide permission."""
+        if self._user:
+            yield
+            return
+
+        admin, self._user = self.api, self.stage.name("alice")
+        for namespace in (self.a, self.b):
+            self.stage.grant_user(self._user, NAMESPACE_ADMIN, namespace)
+        self.stage.api = admin.as_user(self._user)
+        try:
+            yield
+        finally:
+            self.stage.api, self._user = admin, None
+
+    def kubeconfig(self) -> Path:
+        """The kubeconfig of the user who acts now."""
+        return self.terminal.server.kubeconfig(self.terminal.folder / "kubeconfig", as_user=self._user)
+
+    def run(self, line: str) -> Result:
+        """Run `copyhold` with these arguments. The environment names the cluster."""
+        return CliRunner().invoke(main, shlex.split(line), env={"KUBECONFIG": str(self.kubeconfig())}, prog_name="copyhold")
+
+    def run_advised(self, command: str, more: str = "") -> Result:
+        """Run this command with the arguments that it has in the message."""
+        arguments = self.message.partition(f"copyhold {command} ")[2].partition("`")[0].partition("\n")[0]
+        result = self.run(f"{command} {arguments} {more}")
+        assert arguments, self.message
+        assert result.exit_code == 0, result.output
+        return result
 
     def create(self, *groups: Manifest, word: str = "app", **spec: Any) -> Manifest:
         """Create a parent. The last one is the subject of the test, and all must be Ready in the end."""
@@ -67,17 +139,22 @@ class Scene:
         """This object must still exist in the end, with its UID and its data."""
         self._kept.append((self.stage.there(manifest), locked))
 
-    def says(self, *texts: str) -> str:
-        """Wait until the status has all texts, in which `{a}` and `{b}` stand for the namespaces. Returns the status."""
+    def status(self) -> str:
+        """The status of the parent, once it is current."""
+        self.stage.condition(self.parent)
+        return json.dumps(self.stage.read(self.parent)["status"]).replace('\\"', '"')
+
+    def says(self, *texts: str, hear: "Callable[[Scene], str]" = status) -> str:
+        """Wait until a message has all texts, in which `{a}` and `{b}` stand for the namespaces. Returns the message."""
 
         def check() -> str:
-            self.stage.condition(self.parent)
-            status = json.dumps(self.stage.read(self.parent)["status"]).replace('\\"', '"')
-            missing = [text for text in texts if text.format(a=self.a, b=self.b) not in status]
-            assert not missing, f"{missing} in {status}"
-            return status
+            message = hear(self)
+            missing = [text for text in texts if text.format(a=self.a, b=self.b) not in message]
+            assert not missing, f"{missing} in {message}"
+            return message
 
-        return eventually(check, timeout=20)
+        self.message = eventually(check, timeout=20)
+        return self.message
 
     def check_ready(self) -> None:
         """All parents are Ready without a hint, and nothing is lost."""
@@ -96,6 +173,39 @@ class Scene:
             assert before.get("data", {}).items() <= live.get("data", {}).items()
             assert locked or PROTECTED not in live["metadata"].get("labels", {})
 
+    def check_change_arrives(self) -> None:
+        """Change the manifests in the spec and the sources of the copies. Each target must get the change."""
+        self._kept = [(before | {"data": {}}, locked) for before, locked in self._kept]
+        for parent in (self.parent, *self.others):
+            if groups := self.stage.read(parent)["spec"].get("resources"):
+                self.stage.edit(parent, resources=list(map(self._change, groups)))
+
+        def has_arrived(target: Manifest) -> bool:
+            version = f"{target.get('group', '')}/{target['version']}".lstrip("/")
+            live = self.stage.read(ref(version, target["kind"], target["name"], target.get("namespace")))
+            assert CHANGED in (*live.get("data", {}).values(), live["metadata"].get("annotations", {}).get("changed")), live
+            return True
+
+        self.check_ready()
+        targets = self.stage.items(self.parent).values()
+        assert targets
+        for target in (each for each in targets if Reason.CONDITION_NOT_MET not in str(each)):
+            eventually(partial(has_arrived, target), timeout=20)
+
+    def _change(self, group: Manifest) -> Manifest:
+        """Change the sources of a group, and return it with changed manifests."""
+        for query in group.get("namespacedItems", ()):
+            source = self.stage.read(ref(query["apiVersion"], query["kind"], query["name"], query["namespace"]))
+            self.api.merge_patch(source, {"data": _changed(source)["data"]}).expect(200)
+        return group | {"targets": list(map(_changed, group["targets"]))} if "targets" in group else group
+
+
+def _changed(manifest: Manifest) -> Manifest:
+    """A new value shows a conflict with another field manager, which a new field would hide."""
+    if manifest.get("data") and not manifest.get("immutable"):
+        return manifest | {"data": dict.fromkeys(manifest["data"], CHANGED)}
+    return manifest | {"metadata": manifest["metadata"] | {"annotations": {"changed": CHANGED}}}
+
 
 Step = Callable[[Scene], object]
 
@@ -104,8 +214,9 @@ Step = Callable[[Scene], object]
 class Row:
     """A message. `remedies` has the words of each alternative, and what a user does who follows them literally."""
 
-    reason: Reason
+    reason: Reason | None  # if the message shows one
     provoke: Step
     remedies: Mapping[str, Step]
     never: tuple[str, ...] = ()  # advice that would do harm here
     kinds: tuple[str, ...] = (GLOBAL, LOCAL)
+    hear: Callable[[Scene], str] = Scene.status  # returns the message

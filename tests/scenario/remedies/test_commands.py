@@ -4,7 +4,7 @@ import pytest
 
 from apis.meta import MANAGED
 from tests.scenario.remedies.commands import Run, run
-from tests.scenario.remedies.rows import MERGE, TAKE, X, in_a
+from tests.scenario.remedies.rows import X, in_a
 from tests.scenario.remedies.scene import Scene
 from tests.support.stage import Stage, group
 
@@ -42,29 +42,3 @@ def test_release_of_a_parent_that_exists_keeps_the_targets(stage: Stage, run: Ru
     stage.gone(scene.parent, timeout=60)
     run(*release)
     assert not is_managed(scene)
-
-
-def leave_behind(scene: Scene) -> str:
-    """Delete a parent without its finalizer, and return its UID."""
-    scene.ready(group(X), word="first")
-    first, scene.parent = scene.parent, {}
-    scene.stage.managers[0].stop()
-    scene.api.merge_patch(first, {"metadata": {"finalizers": None}}).expect(200)
-    scene.api.delete(first).expect(200)
-    scene.stage.managers[0].start()
-    return first["metadata"]["uid"]
-
-
-@pytest.mark.parametrize("advice", ["Merge to adopt it", "takes it over"])
-def test_a_target_that_was_left_behind_is_released_first(stage: Stage, run: Run, advice: str) -> None:
-    scene = Scene(stage)
-    uid = leave_behind(scene)
-    scene.create(group(X, policy=TAKE if advice == "takes it over" else {}))
-    scene.says("Foreign", f"`copyhold release --parent {uid}`", advice)
-    scene.keep(in_a(scene, X))
-
-    assert "deprecated" not in run("release", "--parent", uid, "--yes")
-    if advice != "takes it over":
-        scene.regroup(policy=MERGE)
-    scene.check_ready()
-    assert is_managed(scene)

@@ -1,8 +1,11 @@
-"""Each reason has a row in `rows.py`, a test that follows its advice, or an explanation of why it needs none."""
+"""Each reason, and each advice with a command or a field, has a row in `rows.py` or is listed as an exception."""
+
+from pathlib import Path
 
 from apis.reasons import Reason
 from tests.docs.pages import ROOT
 from tests.scenario.remedies.rows import ROWS
+from tests.scenario.remedies.sentences import advice, quoted_by
 
 FOLLOWED = {
     "test_accounts.py::test_parent_without_a_service_account_is_blocked_and_reports_the_remedy": "AccountMissing",
@@ -93,10 +96,22 @@ QUOTING = """
 def test_each_reason_is_in_one_list() -> None:
     """For a new reason, add a row that follows its advice."""
     listed = " ".join((*FOLLOWED.values(), NO_ADVICE, QUOTING)).split()
-    assert sorted([*listed, *{row.reason for row in ROWS.values()}]) == sorted(Reason)
+    assert sorted([*listed, *{row.reason for row in ROWS.values() if row.reason}]) == sorted(Reason)
 
 
 def test_the_named_tests_exist() -> None:
     """A renamed test must be renamed here too."""
     places = (name.split("::") for name in FOLLOWED)
     assert [test for file, test in places if f"def {test}(" not in (ROOT / "tests/scenario" / file).read_text()] == []
+
+
+def without_row() -> set[str]:
+    """The advice that no row follows, each as its file and its start."""
+    followed = {quoted_by(words) for row in ROWS.values() for words in row.remedies}
+    return {f"{file}: {text[:80].strip()}" for file, text in advice() if (file, text) not in followed}
+
+
+def test_each_advice_has_a_row() -> None:
+    """For a new message that names a command or a field, add a row that quotes it. Then delete its line from the file, if any."""
+    lines = Path(__file__).with_name("without_row.txt").read_text().splitlines()
+    assert without_row() == {line for line in lines if line and not line.startswith("#")}

@@ -1,9 +1,7 @@
 """Every command, flag and field that a message names exists. The messages are the sentences in the source code."""
 
-import ast
 import re
 from collections.abc import Iterator
-from functools import cache
 from typing import Any
 
 import click
@@ -12,12 +10,9 @@ import pytest
 from apis.crd import crd
 from apis.kind import EVERY, kinds
 from manager.cli.commands import main
-from tests.docs.pages import ROOT
+from tests.scenario.remedies.sentences import sentences
 
 pytestmark = pytest.mark.e2e
-
-KUBERNETES = ("manager/apimachinery/", "manager/embedded/", "policy/cel/")
-"""These packages repeat the messages of Kubernetes."""
 
 VELERO_FLAGS = {"--from-backup", "--include-namespaces", "--include-resources", "--selector", "--existing-resource-policy"}
 
@@ -26,6 +21,7 @@ OTHER_FLAGS = {
     "--cascade",
     "--field-selector",
     "--for",
+    "--force-conflicts",
     "--ignore-not-found",
     "--no-hooks",
     "--replicas",
@@ -42,24 +38,6 @@ OTHER_FIELDS = {
     "spec.replicas",
 }
 """Fields of Capsule's kinds, and examples from those of Kubernetes."""
-
-
-def _texts(node: ast.AST) -> Iterator[str]:
-    if isinstance(node, ast.JoinedStr):
-        yield "".join(str(part.value) if isinstance(part, ast.Constant) else "{}" for part in node.values)
-    elif isinstance(node, ast.Constant) and isinstance(node.value, str):
-        yield node.value
-    elif not (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)):  # a docstring
-        for child in ast.iter_child_nodes(node):
-            yield from _texts(child)
-
-
-@cache
-def sentences() -> list[tuple[str, str]]:
-    """Each string with several words, and its file."""
-    files = (file for package in ("apis", "policy", "manager") for file in (ROOT / package).rglob("*.py"))
-    named = {name: file for file in files if not (name := file.relative_to(ROOT).as_posix()).startswith(KUBERNETES)}
-    return [(name, text) for name, file in named.items() for text in _texts(ast.parse(file.read_text())) if " " in text]
 
 
 def named(pattern: str) -> dict[str, str]:

@@ -50,7 +50,7 @@ def run(message: str, server: Access, folder: Path) -> None:
 
 def options(message: str, server: Access, folder: Path) -> str:
     """The output of the `copyhold explain` at the end of a refusal."""
-    words = message.partition("For other options, run: copyhold ")[2].split()
+    words = message.partition("If the parent is deleted, or for other options, run: copyhold ")[2].split()
     result = CliRunner().invoke(main, [*words, "--kubeconfig", str(server.kubeconfig(folder / "kubeconfig"))])
     assert result.exit_code == 0, result.output
     return result.stdout
@@ -150,7 +150,7 @@ def test_explain_has_the_command_that_restores_a_secret(stage: Stage, server: Ac
     scene, secret = Scene(stage), ref("v1", "Secret", "x")
     scene.ready(group(secret))
     message = refused(stage.api.delete(in_a(scene, secret)), PROTECTION)
-    assert len(message.partition("request: ")[2].split()) < 30
+    assert len(message.partition("request: ")[2].split()) < 35
     shown = options(message, server, tmp_path)
     assert f"--include-namespaces {scene.a} " in shown
     assert "--selector copyhold.dev/managed --existing-resource-policy update" in shown
