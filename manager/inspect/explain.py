@@ -128,7 +128,7 @@ async def explain(planner: Planner, word: str, namespace: str = "", field: str =
         tuple(records[one] for one in sorted(records)),
         parent,
         tuple(omissions),
-        tuple(unlocking_options(key, live["metadata"], cache.parents)) if live is not None and not field else (),
+        tuple(unlocking_options(key, live, cache.parents, has_all=not omissions)) if live is not None and not field else (),
     )
 
 

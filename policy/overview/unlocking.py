@@ -8,10 +8,12 @@ from apis.stakater.marks import OUTPUT_FINALIZER
 from policy.kube.velero import restore_advice
 from policy.removal.left_behind import release_command
 from policy.ssa.origin import origins
+from policy.ssa.ownership import is_library, summarize
 
 
-def unlocking_options(key: Key, metadata: Manifest, parents: Mapping[str, Parent]) -> Iterator[str]:
-    """One sentence for each option. `parents` has the parents that the user can read, by UID."""
+def unlocking_options(key: Key, live: Manifest, parents: Mapping[str, Parent], *, has_all: bool) -> Iterator[str]:
+    """One sentence for each option. `parents` has the parents that the user can read, by UID, and those may be all."""
+    metadata = live["metadata"]
     is_protected = PROTECTED in (metadata.get("labels") or {})
     named = [parents.get(origin.parent) for origin in origins(metadata)] if is_protected else []
     permits = [parent for parent in named if parent is not None and parent.traits.temporary]
@@ -20,7 +22,10 @@ def unlocking_options(key: Key, metadata: Manifest, parents: Mapping[str, Parent
     if permits:
         return
 
-    if is_protected:
+    deleting = [parent for parent in named if parent is not None and parent.deleting]
+    for parent in deleting:
+        yield f"{parent} is being deleted. To see what that waits for, run: copyhold status {parent.argument}"
+    if is_protected and not deleting and not (has_all and _has_deleted_parent(live, parents)):
         yield "To delete it and have it created again, set policy.protect: false in each parent"
         yield "To edit it by hand, set policy.protect: false and policy.condition: object == null in each parent"
     may_be_strict = OUTPUT_FINALIZER in (metadata.get("finalizers") or ())
@@ -28,3 +33,10 @@ def unlocking_options(key: Key, metadata: Manifest, parents: Mapping[str, Parent
         yield restore_advice(key.namespace)
     if None in named:
         yield f"If the parent no longer exists, run: {release_command(key)}"
+
+
+def _has_deleted_parent(live: Manifest, parents: Mapping[str, Parent]) -> bool:
+    """The owners of the Python library are never among the parents."""
+    missing = {origin.parent for origin in origins(live["metadata"])} - parents.keys()
+    holdings = summarize(live).holdings
+    return any(hold.parent in missing and not is_library(hold.manager) for hold in holdings)

@@ -125,7 +125,9 @@ def test_the_command_in_a_refusal_unlocks_the_target_of_a_deleted_parent(stage: 
     stage.stack.close()
     stage.api.delete(scene.parent).expect(200, 202)
     stage.api.merge_patch(scene.parent, {"metadata": {"finalizers": None}}).expect(200)
-    run(options(refused(add_key(scene), PROTECTION), server, tmp_path), server, tmp_path)
+    shown = options(refused(add_key(scene), PROTECTION), server, tmp_path)
+    assert "policy.protect" not in shown
+    run(shown, server, tmp_path)
     assert add_key(scene).expect(200).body["data"] == {"applied": "1", "theirs": "1"}
 
 
