@@ -29,6 +29,7 @@ from manager.inspect.rbac import rbac, takes
 from manager.kube.resources import SERVICE_ACCOUNTS
 from policy.apply.field_managers import kept_keys, removed_keys, replaces_created_keys
 from policy.apply.grants import Objects, belongs_to, gained, interim_roles, is_elsewhere, is_generated
+from policy.apply.offer import binder_orders
 from policy.apply.ordering import Order, in_order, predecessors
 from policy.plan.messages.failures import some
 from policy.rbac.needs import RoleScope
@@ -80,8 +81,10 @@ class Change:
 
     @property
     def orders(self) -> set[Order]:
-        """The orders that keep data from being deleted between two writes."""
-        return {risk.order for _, risk in self.forecast.risks if risk.order}
+        """The orders that keep data from being deleted between two writes, and those of offers."""
+        written = {write.key for write in self.objects}
+        offers = binder_orders([parent for parent in self.parents if parent.ref.key in written])
+        return offers | {risk.order for _, risk in self.forecast.risks if risk.order}
 
 
 def _position(write: Write) -> int:

@@ -11,6 +11,7 @@ from apis.values import value_class
 from manager.apply.accounts import check_unused
 from manager.apply.change import offering_skip
 from manager.apply.checks import check_role_tools, check_tools, check_verb
+from manager.apply.offers import unused_accounts
 from manager.apply.ordering import refuse_risks
 from manager.apply.outdated import before_writing, check_forecast
 from manager.apply.roles import FoundRoles, generated_roles
@@ -20,7 +21,7 @@ from manager.dryrun.deletions import Deletions
 from manager.dryrun.partial_change import GivenObjects
 from manager.inspect.planner import Planner
 from manager.kube.interfaces import Resource
-from manager.kube.resources import RBAC_RESOURCES
+from manager.kube.resources import RBAC_RESOURCES, SERVICE_ACCOUNTS
 from policy.apply.grants import Objects, is_elsewhere
 from policy.apply.planned_state import check_as_planned
 from policy.rbac.generated import ENDS_WITH_PARENT, role_name
@@ -35,6 +36,7 @@ class Removal:
     roles: FoundRoles
     forecast: Forecast
     planner: Planner  # it has made the forecast
+    accounts: Objects  # the ServiceAccounts of offers
 
 
 async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: bool, force: bool) -> Removal:
@@ -57,7 +59,8 @@ async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: 
     )
     planned = await forecast(planner, named, session.planner_for(named))
     refuse_risks(planned.risks)
-    return Removal(parents, roles, planned, planner)
+    accounts = {} if skip_rbac else await unused_accounts(session, parents)
+    return Removal(parents, roles, planned, planner, accounts)
 
 
 async def _deletable_roles(session: Session, named: Sequence[Parent], existing: Sequence[Parent]) -> FoundRoles:
@@ -110,6 +113,16 @@ async def _read_if_present(session: Session, resource: Resource, key: Key, plann
         return None
     check_as_planned(key, planned, live)
     return live
+
+
+async def delete_accounts(session: Session, removal: Removal) -> list[Key]:
+    """Delete the ServiceAccounts of the plan that no parent has begun to use since, and return them."""
+    unused = await unused_accounts(session, removal.parents)
+    planned = {key: live["metadata"]["uid"] for key, live in removal.accounts.items() if key in unused}
+    for key, uid in planned.items():
+        with suppress(Gone):  # another client was faster
+            await session.cluster.delete(SERVICE_ACCOUNTS, key.namespace, key.name, uid=uid, resource_version="")
+    return list(planned)
 
 
 async def _resource(session: Session, parent: Parent) -> Resource:

@@ -22,6 +22,8 @@ PERMIT = resourcepermit.KIND
 TEMPLATES: Mapping[bool, Kind] = {False: resourcepermittemplate.KIND, True: globalresourcepermittemplate.KIND}
 """The kinds of templates; the key says whether they are global."""
 
+ROLE_REMEDY = "to review permits, ask an administrator for the ClusterRole copyhold-permit-reviewer in that namespace"
+
 MAX_NAMESPACES = 50
 """If a user may not list a kind cluster-wide, each namespace is tried instead, up to this number of namespaces."""
 
@@ -45,7 +47,12 @@ async def resource(connection: Session, kind: Kind = PERMIT) -> Resource:
 
 async def fetch(connection: Session, name: str) -> Manifest:
     """The permit of that name. Raises Gone."""
-    found = await connection.cluster.get(await resource(connection), connection.namespace, name)
+    try:
+        found = await connection.cluster.get(await resource(connection), connection.namespace, name)
+    except Forbidden as problem:
+        if problem.unauthenticated:
+            raise
+        raise problem.reworded(f"{problem}: {ROLE_REMEDY}") from None
     if found is None:
         raise Gone(f"ResourcePermit {connection.namespace}/{name} does not exist: correct the name, or the namespace with -n")
     return found

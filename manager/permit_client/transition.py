@@ -35,7 +35,9 @@ async def request_transition(connection: Session, name: str, phase: Phase, **giv
         try:
             annotated = await client.ask_by_annotation(connection, name, client.status_patch(phase, **given))
         except Forbidden as problem:
-            raise (forbidden if client.lacks_permission(problem) else problem) from None
+            if not client.lacks_permission(problem):
+                raise
+            raise forbidden.reworded(f"{forbidden}: {client.ROLE_REMEDY}") from None
     return await _wait_until_recorded(connection, annotated, phase)
 
 

@@ -12,6 +12,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.selector import Selector
 from apis.values import value_class
+from policy.kube.label_selectors import label_selector
 
 _READABLE = 48
 """How many characters of the source's name fit into a name of 63 characters."""
@@ -46,7 +47,7 @@ def copy_parent(request: CopyRequest) -> Manifest:
     if request.patterns:
         group["namespaceNames"] = {"include": list(dict.fromkeys(request.patterns))}
     if request.selector is not None:
-        group["namespaceSelector"] = _label_selector(request.selector)
+        group["namespaceSelector"] = label_selector(request.selector)
     group["namespacedItems"] = [{**item, "optional": False, **{name: value for name, value in options.items() if value}}]
     account = request.account or Identity(ACCOUNTS_NAMESPACE, request.parent_name)
     return {
@@ -59,14 +60,6 @@ def copy_parent(request: CopyRequest) -> Manifest:
             "resources": [group],
         },
     }
-
-
-def _label_selector(selector: Selector) -> Manifest:
-    expressions = [
-        {"key": each.key, "operator": each.operator, **({"values": list(each.values)} if each.values else {})}
-        for each in selector.requirements
-    ]
-    return {"matchExpressions": expressions}
 
 
 def repeated(request: CopyRequest, live: Parent, *, replaces: bool) -> CopyRequest:

@@ -32,8 +32,10 @@ async def apply_files(paths: tuple[str, ...], options: Options) -> int:
         return await apply_objects(session, await in_namespaces(session, found, options), options)
 
 
-async def apply_objects(session: Session, found: Sequence[Found], options: Options, *, may_repeat: bool = True) -> int:
-    """Apply these objects, and return the exit code."""
+async def apply_objects(
+    session: Session, found: Sequence[Found], options: Options, *, may_repeat: bool = True, warnings: Sequence[str] = ()
+) -> int:
+    """Apply these objects, and return the exit code. The `warnings` precede the question."""
     with Progress() as progress:
         progress("planning")
         scope = None if options.skip_rbac else RoleScope(options.scope)
@@ -43,7 +45,7 @@ async def apply_objects(session: Session, found: Sequence[Found], options: Optio
             planner = session.planner_for(change.parents, Folder(found))
             final = await final_roles(planner, change.parents, RoleScope(options.scope), change.forecast)
     _show_change(change, final, verbose=options.verbose)
-    warn(list(retention_warnings(change.parents, session.planner.permit_keep_for)))
+    warn([*retention_warnings(change.parents, session.planner.permit_keep_for), *warnings])
     if options.dry_run:
         return 0
     if not ask(f"Apply this to {session.server}?", yes=options.yes):
@@ -51,9 +53,9 @@ async def apply_objects(session: Session, found: Sequence[Found], options: Optio
 
     await check_change(session, change, replans=not options.yes)
     with repeatable():
-        warnings: list[str] = []
-        parents = await write_change(session, change, warnings)
-        warn(warnings)
+        unwritten: list[str] = []
+        parents = await write_change(session, change, unwritten)
+        warn(unwritten)
         outcomes = await reconcile(session, parents, options.timeout, show_outcome, _repaired(change))
     failed = (parent for parent, outcome in zip(parents, outcomes, strict=True) if outcome.state is State.FAILED)
     lacking = [parent for parent in failed if await _lacks_roles(session, change, parent, options)]

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from manager.cli.apply.options import Options, copy_options, files_option, scope_option, shared_options
+from manager.cli.apply.options import Options, copy_options, files_option, scope_option, shared_options, split_commas
 from manager.cli.common import account, cluster_options, failing_plainly, in_loop, timeout_option
 
 if TYPE_CHECKING:
@@ -54,8 +54,8 @@ def delete(names: tuple[str, ...], paths: tuple[str, ...], **given: Any) -> int:
     """Delete parents or permit templates, and then their generated roles.
 
     A parent is a resource that manages other objects, such as a GlobalTenantResource. The command shows which objects and data
-    are deleted with it, and asks. It keeps the ServiceAccount, and all other objects of the files. You can repeat an
-    interrupted run.
+    are deleted with it, and asks. It keeps the ServiceAccount, and all other objects of the files. For the template of
+    `permit offer`, it deletes all that this command has written. You can repeat an interrupted run.
 
     \b
     Examples:
@@ -108,20 +108,13 @@ def reconcile(name: str, **given: Any) -> int:
     return in_loop(reconcile_parent(name, Options(yes=True, dry_run=False, skip_rbac=True, force=False, **given)))
 
 
-def _split(_context: click.Context, _param: click.Parameter, values: tuple[str, ...]) -> tuple[str, ...]:
-    words = tuple(word.strip() for value in values for word in value.split(","))
-    if not all(words):
-        raise click.BadParameter("a value is empty")
-    return words
-
-
 @click.command()
 @click.argument("source", metavar="KIND/NAME")
 @click.option(
     "--to",
     "patterns",
     multiple=True,
-    callback=_split,
+    callback=split_commas,
     metavar="NAMESPACE,...",
     help="Copy to these namespaces. A * matches any text. Can be repeated.",
 )
@@ -134,7 +127,9 @@ def _split(_context: click.Context, _param: click.Parameter, values: tuple[str, 
     " To reach either, run the command twice, with different values of --name.",
 )
 @click.option("--as", "copy_name", default="", metavar="NAME", help="The name of the copies. Default: the name of the source.")
-@click.option("--keys", multiple=True, callback=_split, metavar="KEY,...", help="Copy only these keys of a Secret or ConfigMap.")
+@click.option(
+    "--keys", multiple=True, callback=split_commas, metavar="KEY,...", help="Copy only these keys of a Secret or ConfigMap."
+)
 @click.option("--name", default="", metavar="NAME", help="The name of the GlobalTenantResource. Default: copy-NAME-DIGEST.")
 @click.option(
     "--service-account",

@@ -10,27 +10,23 @@ from apis.reasons import Reason
 from apis.selector import Selector
 from manager.apply.session import Session
 from manager.cli.apply.applying import apply_objects
+from manager.cli.apply.exporting import as_files, export
 from manager.cli.apply.inputs import namespace_of
 from manager.cli.apply.options import Options
-from manager.cli.apply.output import warn
 from manager.cli.common import say
-from manager.common.yaml_writer import to_yaml
-from manager.dryrun.folder import Folder, selector_of
-from manager.dryrun.manifests import Found
+from manager.dryrun.folder import selector_of
 from manager.dryrun.object_names import named_object
 from manager.dryrun.user_reads import Unreadable
-from manager.inspect.rbac import rbac
 from policy.account import resolve_account
 from policy.apply.copy_parent import CopyRequest, copy_parent, repeated
 from policy.apply.progress import argument
-from policy.rbac.needs import RoleScope
 
 
-def namespace_selector(text: str) -> Selector:
+def namespace_selector(text: str, instead: str = "--to-all") -> Selector:
     """The value of --selector. An empty one, as from an unset shell variable, must not select all namespaces."""
     selector = selector_of(text)
     if not selector.requirements:
-        raise click.UsageError("--selector is empty: write a label such as stage=prod, or use --to-all")
+        raise click.UsageError(f"--selector is empty: write a label such as stage=prod, or use {instead}")
     return selector
 
 
@@ -61,11 +57,10 @@ async def copy_object(session: Session, request: CopyRequest, options: Options, 
         parent = Parent(KIND, copy_parent(repeated(request, live, replaces=replaces)))
     resolve_account(parent.intent().identity, "", session.planner.accounts, "--service-account")
 
-    found = [Found(parent.object, str(parent))]
     if exports:
-        await _export(session, parent, Folder(found), options)
+        await export(session, [parent], options)
         return 0
-    code = await apply_objects(session, found, options)
+    code = await apply_objects(session, as_files([parent]), options)
     if code == 0 and not options.dry_run:
         say(f"The copies follow {request.source}. To delete them, run `copyhold delete {argument(parent)}`")
     return code
@@ -79,12 +74,3 @@ async def _check_keys(session: Session, request: CopyRequest) -> None:
     if missing := sorted(set(request.keys).difference(source.get("data") or (), source.get("binaryData") or ())):
         remedy = f"correct --keys; `kubectl describe {ref.kind.lower()} {ref.name} -n {ref.namespace}` lists the keys"
         raise Blocked(Reason.SOURCE_MISSING, f"{ref} has no key {', '.join(missing)}: {remedy}")
-
-
-async def _export(session: Session, parent: Parent, files: Folder, options: Options) -> None:
-    manifests = [parent.object]
-    if not options.skip_rbac:
-        output = await rbac(session.planner_for([parent], files), [parent.ref], RoleScope(options.scope))
-        warn(output.warnings + output.notes)
-        manifests = [*output.objects.values(), parent.object]
-    click.echo("".join(f"---\n{to_yaml(manifest)}" for manifest in manifests), nl=False)

@@ -4,7 +4,8 @@ from apis.kind import Parent
 from apis.problems import Gone
 from manager.apply.change import parents_in
 from manager.apply.following import follow
-from manager.apply.removal import Removal, check_removal, delete_parent, end_with_parent, plan_removal
+from manager.apply.offers import with_binders
+from manager.apply.removal import Removal, check_removal, delete_accounts, delete_parent, end_with_parent, plan_removal
 from manager.apply.roles import delete_roles
 from manager.apply.session import Session
 from manager.cli.apply.inputs import named_parent, opened, read_files, repeatable
@@ -23,12 +24,14 @@ async def delete_parents(names: tuple[str, ...], paths: tuple[str, ...], options
     in_files = parents_in(read_files(paths, options)) if paths else []
     async with opened(options) as session:
         named = in_files or [await named_parent(session, name, options) for name in dict.fromkeys(names)]
+        named = await with_binders(session, named)
         with Progress() as progress:
             progress("planning")
             removal = await plan_removal(session, named, skip_rbac=options.skip_rbac, force=options.force)
         _report_missing(named, removal)
         show(forecast_lines(removal.forecast, verbose=options.verbose))
-        show(object_lines([("delete", parent.ref.key) for parent in removal.parents], "delete", len(removal.roles.own)))
+        deleted = [*(parent.ref.key for parent in removal.parents), *removal.accounts]
+        show(object_lines([("delete", key) for key in deleted], "delete", len(removal.roles.own)))
         show(grant_lines("revoke", grants_of(removal.roles.own), verbose=options.verbose))
         warn(removal.roles.warnings)
         if options.dry_run:
@@ -70,6 +73,9 @@ async def _delete(session: Session, named: list[Parent], removal: Removal, optio
             say(f"copyhold: note: the controller deletes the generated roles of {parent} later; a second run verifies that")
         else:
             say(f"copyhold: note: {parent} keeps its generated roles until this command finds it deleted")
+    if code == 0:
+        for key in await delete_accounts(session, removal):
+            say(f"{key} is deleted")
     return code
 
 
@@ -86,13 +92,13 @@ async def _delete_roles(session: Session, parent: Parent, own: Objects, removal:
         say(f"The generated roles of {parent} in namespace {some(searched, 10)} are deleted; you may not list all namespaces")
     else:
         say(f"The generated roles of {parent} are deleted")
-    await _name_accounts(session, own)
+    await _name_accounts(session, own, removal)
     return int(bool(left))
 
 
-async def _name_accounts(session: Session, deleted: Objects) -> None:
+async def _name_accounts(session: Session, deleted: Objects, removal: Removal) -> None:
     """A ServiceAccount stays, because Pods and other parents may use it."""
-    for key in (holder for holder in grants_of(deleted) if holder.kind == SERVICE_ACCOUNTS.kind):
+    for key in (holder for holder in grants_of(deleted).keys() - removal.accounts.keys() if holder.kind == SERVICE_ACCOUNTS.kind):
         live = await session.cluster.get(SERVICE_ACCOUNTS, key.namespace, key.name, metadata=True)
         if live is not None and is_generated(live):
             say(f"{key} stays: if nothing else uses it, run `kubectl delete serviceaccount {key.name} -n {key.namespace}`")

@@ -1,4 +1,4 @@
-"""The options that `apply`, `copy` and `delete` share."""
+"""The options that `apply`, `copy`, `delete` and `permit offer` share."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -34,6 +34,13 @@ class Options:
 
 files_option = file_options()
 verbose_option = click.option("--verbose", is_flag=True, help="List each object of the plan, instead of grouping equal ones.")
+_namespace_option = click.option(
+    "-n",
+    "--namespace",
+    default="",
+    metavar="NAME",
+    help="The namespace of the objects that name none. Default: the namespace of the kubeconfig context.",
+)
 scope_option = click.option(
     "--scope",
     type=click.Choice(["auto", "cluster", "namespace"]),
@@ -45,18 +52,25 @@ scope_option = click.option(
 
 def shared_options(command: Callable[..., None]) -> Callable[..., None]:
     """Add the options from which `Options` is built."""
-    return _own_options(cluster_options(command))
+    return _namespace_option(change_options(cluster_options(command)))
 
 
 def copy_options(command: Callable[..., None]) -> Callable[..., None]:
     """Like `shared_options`, without impersonation: in `copy`, --as names the copies."""
-    return _own_options(kubeconfig_option(context_option(command)))
+    return _namespace_option(change_options(kubeconfig_option(context_option(command))))
 
 
-def _own_options(command: Callable[..., None]) -> Callable[..., None]:
-    namespace = "The namespace of the objects that name none. Default: the namespace of the kubeconfig context."
+def split_commas(_context: click.Context, _param: click.Parameter, values: tuple[str, ...]) -> tuple[str, ...]:
+    """The callback of an option that takes a list, and can be repeated."""
+    words = tuple(word.strip() for value in values for word in value.split(","))
+    if not all(words):
+        raise click.BadParameter("a value is empty")
+    return words
+
+
+def change_options(command: Callable[..., None]) -> Callable[..., None]:
+    """The options of `shared_options` that choose neither the cluster nor the namespace."""
     options = (
-        click.option("-n", "--namespace", default="", metavar="NAME", help=namespace),
         yes_option,
         verbose_option,
         dry_run_option("Show the plan and the permissions, and write nothing."),

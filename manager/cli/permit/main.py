@@ -4,6 +4,7 @@ import click
 
 from manager.cli.common import Group
 from manager.cli.permit.activity import activity
+from manager.cli.permit.offer import offer
 from manager.cli.permit.options import EXIT_CODES, Named
 from manager.cli.permit.report import report
 from manager.cli.permit.request import extend, request
@@ -20,10 +21,11 @@ class _Permits(Group, Named):
 @click.group(
     cls=_Permits,
     context_settings={"help_option_names": ["-h", "--help"]},
-    help=f"""Request, review and revoke temporary access, and verify its audit trail.
+    help=f"""Offer, request, review and revoke temporary access, and verify its audit trail.
 
 \b
 Examples:
+  copyhold permit offer edit -n shop --to devs --approvers sre --max-duration 4h
   copyhold permit templates -n shop
   copyhold permit request pod-reader -n shop --duration 30m --reason "debug checkout"
   copyhold permit list -A --to-review
@@ -34,7 +36,7 @@ def permit() -> None:
     """The commands about permits."""
 
 
-for command in (templates, request, extend, list_, show, approve, deny, expire, retry, verify, export, report, activity):
+for command in (offer, templates, request, extend, list_, show, approve, deny, expire, retry, verify, export, report, activity):
     permit.add_command(command)
 
 

@@ -1,0 +1,114 @@
+"""`copyhold permit offer` writes all that a first permit needs, and `copyhold delete` removes it."""
+
+import shlex
+
+import pytest
+import yaml
+from click.testing import CliRunner
+
+from apis.meta import ACCOUNTS_NAMESPACE
+from manager.cli.commands import main
+from tests.scenario.apply.user import generated
+from tests.support.api import eventually, ref
+from tests.support.rbac import allowed
+from tests.support.stage import RBAC, VERSION
+
+pytestmark = [pytest.mark.e2e, pytest.mark.essential]
+
+
+class Terminal:
+    def __init__(self, permits, kubeconfig):
+        self.stage, self.kubeconfig = permits.stage, kubeconfig
+        self.name, self.shop = self.stage.name("edit"), permits.home
+        self.template = ref(VERSION, "GlobalResourcePermitTemplate", self.name)
+        self.binder = ref(VERSION, "GlobalTenantResource", f"offer-{self.name}")
+        self.stage.made += [self.template, self.binder]
+        self.stage.manager(permits=True)
+
+    def run(self, line, code=0, given=None):
+        self.result = CliRunner().invoke(main, [*shlex.split(line), "--kubeconfig", self.kubeconfig], input=given)
+        print(f"$ {line}\n{self.result.output}")
+        assert self.result.exit_code == code, self.result.output
+        return self.result.output
+
+    def offer(self, words, code=0, role="edit"):
+        return self.run(f"permit offer {role} --name {self.name} --timeout 30 {words}", code)
+
+    def request(self, user, group, more=""):
+        """The API server enforces a new binding after a moment."""
+        words = f"-n {self.shop} --name {self.stage.name('p')} --reason Debugging --as {user} --as-group {group} {more}"
+        eventually(lambda: self.run(f"permit request {self.name} {words}"))
+
+    def may_edit(self, user):
+        return allowed(self.stage.api, user, verb="patch", resource="configmaps", namespace=self.shop)
+
+
+@pytest.fixture
+def terminal(permits, server, tmp_path):
+    return Terminal(permits, str(server.kubeconfig(tmp_path / "admin")))
+
+
+def test_an_offer_is_requested_approved_and_deleted(permits, terminal):
+    stage, shop, name = permits.stage, terminal.shop, terminal.name
+    words = f"-n {shop} --to devs --approvers sre --max-duration 4h"
+    assert "offer copyhold-incident instead" in terminal.offer(f"{words} --dry-run")
+    assert generated(stage) == []
+    output = terminal.offer(f"{words} --yes")
+    assert "no reviewer role" not in output
+    assert output.endswith(f'copyhold permit request {name} -n {shop} --reason "REASON"\n')
+
+    terminal.request("ann", "devs")
+    permit = permits.reaches(ref(VERSION, "ResourcePermit", stage.name("p"), shop), "Requested")
+    approve = f"permit approve {stage.name('p')} -n {shop} --yes --wait"
+    assert "copyhold-permit-reviewer" in terminal.run(f"{approve} --as eve --as-group other", 1)
+    assert "copyhold-permit-reviewer" in terminal.run(f"{approve} --as dan --as-group devs", 1)
+    terminal.run(f"{approve} --as bob --as-group sre")
+    eventually(lambda: terminal.may_edit("ann"))
+
+    editor = permits.requester("editor")
+    refusal = terminal.run(f"permit request {name} -n {shop} --reason Why --as {editor}", 1)
+    assert "only these may request it: group devs" in refusal
+    assert "requires a reason" in terminal.run(f"permit request {name} -n {shop} --as ann --as-group devs", 1)
+
+    assert "still needs its roles" in terminal.run(f"delete grpt/{name} --yes", 1)
+    terminal.run(f"permit expire {stage.name('p')} -n {shop} --as ann --as-group devs")
+    permits.over(permit)
+    eventually(lambda: terminal.run(f"delete grpt/{name} --yes"))
+    account = ref("v1", "ServiceAccount", f"offer-{name}", ACCOUNTS_NAMESPACE)
+    for each in (terminal.template, terminal.binder, account):
+        stage.api.get(each).expect(404)
+    assert generated(stage) == []
+    bindings = stage.api.list(f"{RBAC}/v1", "RoleBinding", shop).expect(200).body["items"]
+    assert not [each for each in bindings if name in each["metadata"]["name"]]
+    assert stage.read(permit)["status"]["phase"] == "Expired"
+
+
+def test_an_exported_offer_serves_the_on_call_group_in_a_later_namespace(permits, terminal):
+    stage = permits.stage
+    terminal.offer(f"-l {stage.mark}=prod --auto oncall --export")
+    exported = terminal.result.stdout
+    assert [each["kind"] for each in yaml.safe_load_all(exported)].count("ServiceAccount") == 1
+    stage.api.get(terminal.template).expect(404)
+    terminal.run("apply --yes --timeout 30 -f -", given=exported)
+
+    stage.api.merge_patch(ref("v1", "Namespace", terminal.shop), {"metadata": {"labels": {stage.mark: "prod"}}}).expect(200)
+    terminal.request("carol", "oncall", "--wait")
+    eventually(lambda: terminal.may_edit("carol"))
+
+
+def test_a_second_run_adds_a_namespace_and_a_replacement_withdraws_people(permits, terminal):
+    stage, shop, mill = permits.stage, terminal.shop, permits.stage.namespace("mill")
+
+    def subjects(namespace):
+        found = stage.api.get(ref(f"{RBAC}/v1", "RoleBinding", f"offer-{terminal.name}-requesters", namespace))
+        return [(each["kind"], each["name"]) for each in found.body.get("subjects") or ()]
+
+    for namespace in (shop, mill):
+        terminal.offer(f"-n {namespace} --to devs,user:ann --approvers sre --yes")
+    assert subjects(shop) == subjects(mill) == [("Group", "devs"), ("User", "ann")]
+    assert "--replace" in terminal.offer(f"-n {shop} --to devs --approvers sre --yes", 1)
+    terminal.offer(f"-n {shop} --to devs --approvers sre --yes --replace")
+    assert (subjects(shop), subjects(mill)) == ([("Group", "devs")], [])
+
+    assert "ClusterRole edti does not exist" in terminal.offer(f"-n {shop} --auto oncall --yes", 1, role="edti")
+    assert "does not exist: correct -n" in terminal.offer(f"-n {stage.name('typo')} --auto oncall --yes", 1)
