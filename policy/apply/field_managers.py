@@ -67,10 +67,16 @@ def _dropped(live: Manifest, manifest: Manifest) -> Fields:
 def _previous(live: Manifest, manifest: Manifest) -> Fields:
     """The fields of the previous file. Before the first apply of a `stringData`, that is the one of `kubectl create`."""
     if replaces_created_keys(live, manifest):
-        created = fields_of(*(entry for entry in entries_of(live) if entry.get("manager") == _CREATOR))
-        return frozenset(field for field in created if field[0] == "f:data")
+        return _data_of(live, _CREATOR)
     applied = fields_of(*filter(_is_own, entries_of(live)))
+    if _is_secret(manifest):  # a client-side apply still owns the keys that have left its `stringData`
+        applied |= _data_of(live, _CLIENT_SIDE)
     return applied.union(("f:data", f"f:{key}") for key in last_applied(live).get("stringData") or ())
+
+
+def _data_of(live: Manifest, manager: str) -> Fields:
+    owned = fields_of(*(entry for entry in entries_of(live) if entry.get("manager") == manager))
+    return frozenset(field for field in owned if field[0] == "f:data")
 
 
 def replaces_created_keys(live: Manifest, manifest: Manifest) -> bool:

@@ -61,6 +61,18 @@ def test_a_key_that_leaves_string_data_leaves_every_copy(stage, admin, run_kubec
 
 
 @pytest.mark.essential
+@pytest.mark.parametrize(("first", "verb"), [("apply", "loses"), ("create", "keeps")])
+def test_the_plan_knows_the_fate_of_a_key_that_kubectl_has_left(stage, admin, run_kubectl, first, verb):
+    stage.manager()
+    source = ref("v1", "Secret", "db", stage.home)
+    one = source | {"stringData": {"user": "a"}}
+    run_kubectl(first, source | {"stringData": {"user": "a", "password": "hunter222"}})
+    run_kubectl("apply", one)
+    assert f"{verb} password" in admin.run("apply --yes", parent_of(stage, stage.namespace("team"), config_map("a")), one)
+    assert ("password" in stage.read(source)["data"]) == (verb == "keeps")
+
+
+@pytest.mark.essential
 @pytest.mark.parametrize("remedy", ["answer", "file", "kubectl"])
 def test_yes_alone_removes_no_key_that_may_never_have_been_in_a_file(stage, admin, run_kubectl, remedy):
     space = stage.namespace("team")
