@@ -12,13 +12,13 @@ rules:
   resources: [roles, rolebindings, clusterroles, clusterrolebindings]
   verbs: [get, patch, delete]
 # The following rules allow privilege escalation, so remove them if you limit impersonation. The chart does that.
-# A permit can loosen these kinds for a team. The controller puts back their earlier values.
+# A permit can loosen these kinds for a team. The controller puts back their earlier values, and deletes a permit's NetworkPolicy.
 - apiGroups: [""]
   resources: [limitranges, namespaces, resourcequotas]
   verbs: [get, patch]
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
-  verbs: [get, patch]
+  verbs: [get, patch, delete]
 # Emptying a binding needs the verb bind. With it, the controller could also add itself to any binding.
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [roles, clusterroles]

@@ -183,6 +183,15 @@ def test_the_controller_ends_an_exception_on_the_objects_of_helm(permits):
     assert content() == before
 
 
+@pytest.mark.essential
+def test_the_controller_deletes_the_network_policy_that_opens_a_port(permits):
+    manager = permits.stage.manager(permits=True)
+    opening = ref("networking.k8s.io/v1", "NetworkPolicy", "open", permits.home) | {"spec": {"podSelector": {}, "ingress": [{}]}}
+    weak = HandWritten(permits, group(opening))
+    weak.is_ended_by(manager, given(permits, weak.template))
+    permits.stage.api.get(opening).expect(404)
+
+
 class Folder:
     """A folder in Git with a template and the output of `copyhold rbac`. Helm owns the quota, and kubectl the label."""
 
