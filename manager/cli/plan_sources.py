@@ -150,7 +150,10 @@ class PlanSources:
     @property
     def places(self) -> str:
         """The options with which another command reads the same files and the same cluster."""
-        options = (*(("-f", path) for path in self.paths), ("--kubeconfig", self.kubeconfig), ("--context", self.context))
+        files = [("-f", path) for path in self.paths]
+        if files and self.files_namespace:
+            files.append(("-n", self.files_namespace))
+        options = (*files, ("--kubeconfig", self.kubeconfig), ("--context", self.context))
         return " ".join(f"{flag} {shlex.quote(value)}" for flag, value in options if value is not None)
 
     @property

@@ -12,7 +12,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.cli.common import connect, failing_plainly, in_loop, say
 from manager.cli.help_sections import Sectioned
-from manager.cli.plan_sources import PlanSources, source_options
+from manager.cli.plan_sources import PlanSources, files_namespace_option, read_objects, source_options, with_custom_namespaces
 from manager.cli.platform_options import chosen_preset
 
 if TYPE_CHECKING:
@@ -26,6 +26,7 @@ _NO_INVENTORY = (
 
 @click.command(cls=Sectioned)
 @source_options
+@files_namespace_option
 @click.option(
     "--scope",
     type=click.Choice(["auto", "cluster", "namespace"]),
@@ -77,11 +78,10 @@ async def _build(sources: PlanSources, names: tuple[str, ...], scope: str) -> Rb
     from apis.meta import Ref
     from manager.dryrun.files import name_of
     from manager.dryrun.folder import Folder, openapi
-    from manager.dryrun.manifests import read
     from manager.dryrun.overlay import Overlay
     from manager.dryrun.preview import no_preview
     from manager.inspect import rbac as builder
-    from manager.inspect.inputs import check_served
+    from manager.inspect.inputs import check_namespace
     from manager.inspect.planner import Planner
     from manager.kube.capabilities import CapabilityReader
     from manager.kube.interfaces import ClusterReader
@@ -91,7 +91,9 @@ async def _build(sources: PlanSources, names: tuple[str, ...], scope: str) -> Rb
     from manager.render.wire import WorkerLimits
     from policy.rbac.needs import RoleScope
 
-    check_served(found := read(sources.paths))
+    found = read_objects(sources, needs_parent=False)
+    if sources.files_namespace:
+        check_namespace(found, sources.files_namespace)
     in_files = [item.manifest for item in found if builder.takes(item.manifest)]
     if not (names or in_files):
         remedy = "add a GlobalTenantResource, TenantResource, permit template or Template instance with -f"
@@ -104,6 +106,7 @@ async def _build(sources: PlanSources, names: tuple[str, ...], scope: str) -> Rb
         if not sources.offline:
             cluster = await stack.enter_async_context(connect(sources.kubeconfig, sources.context, allow_as=True))
             sources = await sources.with_settings_of(cluster)
+            folder = Folder(await with_custom_namespaces(found, sources, cluster, strict=True))
             reader, schemas = Overlay(cluster, folder), Schemas(cluster.get_raw, fallback=schemas)
             capabilities = CapabilityReader(cluster)
         renderer = Renderer(limits=WorkerLimits(template_steps=sources.max_template_steps))
