@@ -184,7 +184,8 @@ def _about_map(steps: tuple[Step, ...], name: str, owner: dict[str, Any], *, pub
     if steps == ("context",):
         return f"the indexes in context.resources are {_format_names(owner)}" if owner else "add it to context.resources"
     if name in ("labels", "annotations") or steps[-1] in ("labels", "annotations"):
-        return f"set the {name[:-1] if steps[-1] == 'metadata' else str(steps[-1])[:-1]}; {_OPTIONAL}"
+        remedy = f"set the {name[:-1] if steps[-1] == 'metadata' else str(steps[-1])[:-1]}; {_OPTIONAL}"
+        return f"ask an administrator to {remedy}" if steps[0] in ("namespace", "tenant") else remedy
     return _OPTIONAL
 
 

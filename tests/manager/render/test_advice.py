@@ -99,7 +99,7 @@ def test_admission_suggests_the_fix(text: str, advice: str) -> None:
         ("{{ tenant.status.size }}", "cannot read the status"),
         ("{{ context.secrets[0].status.a }}", "set `status: true` in its query"),
         ("a-{{namespace}}", "did you mean `namespace.metadata.name`?"),
-        ("{{ namespace.metadata.labels.team }}", "`namespace.metadata.labels.team` is not defined: set the label;"),
+        ("{{ namespace.metadata.labels.team }}", "labels.team` is not defined: ask an administrator to set the label;"),
         ("{{ namespace.metadata.labels.cost_centre }}", "did you mean `namespace.metadata.labels['cost-centre']`?"),
         ("{{ namespace.metadata.annotations.a | default('x') }}", "write `namespace.metadata.get('annotations', {})`"),
         ("{{ context.secret[0] }}", "did you mean `context.secrets`?"),
