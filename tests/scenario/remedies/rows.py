@@ -19,6 +19,7 @@ X = config_map("x", {"applied": "1"})
 Y = config_map("y", {"applied": "1"})
 OPEN = {"protect": False}
 MERGE = {"creation": "Merge"}
+MERGED_SUBJECTS = MERGE | {"mergeLists": [".subjects"]}
 WITH_SECRET = group(X, ref("v1", "Secret", "x"))
 
 
@@ -377,6 +378,46 @@ def wrong_digest(scene: Scene) -> None:
     scene.api.merge_patch(scene.parent, {"metadata": {"annotations": {CONFIRM_PRUNE: "true"}}}).expect(200)
 
 
+def fields_of_a_tenant(scene: Scene) -> None:
+    """The parent protects an object in which a TenantResource has fields."""
+    scene.stage.service_account("default", scene.a, cluster_admin=True)
+    theirs = only_a(scene, config_map("x", {"theirs": "1"}), policy=MERGE | OPEN)
+    scene.stage.ready(scene.stage.tenant_resource("theirs", scene.a, theirs))
+    scene.create(only_a(scene, X, policy=MERGE))
+
+
+def merged_lists_differ(scene: Scene) -> None:
+    """Two parents set one key, and one of them merges a list."""
+    subjects = {"subjects": [{"apiGroup": RBAC, "kind": "User", "name": "alice"}]}
+    scene.ready(group(labelled(binding("view") | subjects, "red"), policy=MERGED_SUBJECTS), word="first")
+    scene.create(group(labelled(binding("view") | subjects, "blue"), policy=MERGED_SUBJECTS))
+
+
+def labelled(manifest: Manifest, team: str) -> Manifest:
+    """The object with the label `team`."""
+    return manifest | {"metadata": manifest["metadata"] | {"labels": {"team": team}}}
+
+
+def set_team(scene: Scene, team: str | None) -> None:
+    """Change or remove that label in the first target."""
+    target = scene.stage.read(scene.parent)["spec"]["resources"][0]["targets"][0]
+    scene.regroup(targets=[labelled(target, team) if team else target | {"metadata": {"name": target["metadata"]["name"]}}])
+
+
+def recreate_an_orphan(scene: Scene) -> None:
+    """Make the two edits one after the other."""
+    scene.regroup(targets=[binding("view")], policy={"recreate": True, "deletion": "Remove"})
+    scene.check_ready()
+    scene.regroup(targets=[binding("edit")])
+
+
+def cordoned_access(scene: Scene) -> None:
+    """A subject is removed from the spec during a cordon."""
+    alice, bob = ({"apiGroup": RBAC, "kind": "User", "name": name} for name in ("alice", "bob"))
+    scene.ready(group(binding("view") | {"subjects": [alice, bob]}))
+    scene.edit(cordoned=True, resources=[group(binding("view") | {"subjects": [alice]})])
+
+
 def _rename(scene: Scene) -> None:
     scene.regroup(targets=[Y])
 
@@ -707,9 +748,10 @@ ROWS = {
         Reason.RENDER_FAILED,
         lambda scene: scene.create(group(first_value("namespace.metadata.labels.team"))),
         {
-            "set the label": lambda scene: [scene.label(each, {"team": "red"}) for each in (scene.a, scene.b)],
+            "ask an administrator to set the label": lambda scene: [
+                scene.label(each, {"team": "red"}) for each in (scene.a, scene.b)
+            ],
         },
-        kinds=(GLOBAL,),  # a tenant cannot label a namespace
     ),
     "missing label with a default": Row(
         Reason.RENDER_FAILED,
@@ -834,5 +876,37 @@ ROWS = {
         Reason.SUCCEEDED,
         lambda scene: (scene.existing(), scene.create(only_a(scene, namespacedItems=[source(namespace=scene.a, name="x")]))),
         {"select other namespaces too": lambda scene: scene.regroup(namespaceNames={"include": [scene.a, scene.b]})},
+    ),
+    "no metadata": Row(
+        Reason.INVALID,
+        lambda scene: scene.create(group(template="{apiVersion: v1, kind: ConfigMap}")),
+        {"metadata is missing: set metadata.name": lambda scene: scene.edit(resources=[group(X)])},
+    ),
+    "fields of a tenant in a protected object": Row(
+        None,
+        fields_of_a_tenant,
+        {
+            "object: set policy.creation: TakeOver": lambda scene: scene.regroup(policy=TAKE),
+            " to remove them, or set policy.protection: Fields": lambda scene: scene.regroup(
+                policy=MERGE | {"protection": "Fields"}
+            ),
+        },
+        kinds=(GLOBAL,),
+    ),
+    "field of another parent beside a merged list": Row(
+        Reason.FIELD_TAKEN,
+        merged_lists_differ,
+        {
+            "set the same value in both parents": lambda scene: set_team(scene, "red"),
+            "remove the field from one; a merged list needs policy.mergeLists in both": lambda scene: set_team(scene, None),
+        },
+    ),
+    "recreate under Orphan": Row(
+        Reason.INVALID,
+        lambda scene: changed(scene, binding("view"), binding("edit"), recreate=True, deletion="Orphan"),
+        {"first apply deletion: Remove without this change, so that policy.recreate may": recreate_an_orphan},
+    ),
+    "access during a cordon": Row(
+        None, cordoned_access, {"the parent is cordoned: set spec.cordoned: false": lambda scene: scene.edit(cordoned=False)}
     ),
 }

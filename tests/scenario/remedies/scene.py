@@ -5,7 +5,7 @@ import shlex
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -46,6 +46,8 @@ class Scene:
     def __init__(self, stage: Stage, kind: str = GLOBAL, terminal: Terminal | None = None) -> None:
         self.stage, self.kind, self._terminal = stage, kind, terminal
         self.message = ""  # the last one that `says` has found
+        self.line = ""  # the arguments of the command whose output is the message
+        self.admin = stage.api
         self._user: str | None = None
         self.tenant = stage.tenant(of=stage.mark)
         self.a, self.b = (stage.namespace(word, self.tenant, of=stage.mark) for word in "ab")
@@ -74,22 +76,46 @@ class Scene:
             yield
             return
 
-        admin, self._user = self.api, self.stage.name("alice")
+        self._user = self.stage.name("alice")
         for namespace in (self.a, self.b):
             self.stage.grant_user(self._user, NAMESPACE_ADMIN, namespace)
-        self.stage.api = admin.as_user(self._user)
+        self.stage.api = self.admin.as_user(self._user)
         try:
             yield
         finally:
-            self.stage.api, self._user = admin, None
+            self.stage.api, self._user = self.admin, None
 
     def kubeconfig(self) -> Path:
         """The kubeconfig of the user who acts now."""
-        return self.terminal.server.kubeconfig(self.terminal.folder / "kubeconfig", as_user=self._user)
+        token = self._tenant_token if self._user else None
+        return self.terminal.server.kubeconfig(self.terminal.folder / "kubeconfig", token=token)
+
+    @cached_property
+    def _tenant_token(self) -> str:
+        """A login with the tenant's permissions. Commands that impersonate refuse a kubeconfig that does so too."""
+        with self.as_admin():
+            account = self.stage.service_account("alice")
+            for namespace in (self.a, self.b):
+                self.stage.grant(account, NAMESPACE_ADMIN, namespace)
+        return self.terminal.server.account_token(account.namespace, account.name)
+
+    @contextmanager
+    def as_admin(self) -> Iterator[None]:
+        """Send all requests and run all commands as the administrator."""
+        before = self.stage.api, self._user
+        self.stage.api, self._user = self.admin, None
+        try:
+            yield
+        finally:
+            self.stage.api, self._user = before
 
     def run(self, line: str) -> Result:
         """Run `copyhold` with these arguments. The environment names the cluster."""
         return CliRunner().invoke(main, shlex.split(line), env={"KUBECONFIG": str(self.kubeconfig())}, prog_name="copyhold")
+
+    def output(self) -> str:
+        """What the command `line` prints."""
+        return self.run(self.line).output
 
     def run_advised(self, command: str, more: str = "") -> Result:
         """Run this command with the arguments that it has in the message."""
@@ -196,7 +222,7 @@ class Scene:
         """Change the sources of a group, and return it with changed manifests."""
         for query in group.get("namespacedItems", ()):
             source = self.stage.read(ref(query["apiVersion"], query["kind"], query["name"], query["namespace"]))
-            self.api.merge_patch(source, {"data": _changed(source)["data"]}).expect(200)
+            self.api.merge_patch(source, _changed(source)).expect(200)
         return group | {"targets": list(map(_changed, group["targets"]))} if "targets" in group else group
 
 

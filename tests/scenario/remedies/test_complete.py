@@ -1,9 +1,11 @@
-"""Each reason, and each advice with a command or a field, has a row in `rows.py` or is listed as an exception."""
+"""Each reason, and each advice with a command or a field, has a row in a table or is listed as an exception."""
 
 from pathlib import Path
 
 from apis.reasons import Reason
 from tests.docs.pages import ROOT
+from tests.scenario.permits.remedy_rows import PERMIT_ROWS
+from tests.scenario.remedies.command_rows import COMMAND_ROWS
 from tests.scenario.remedies.rows import ROWS
 from tests.scenario.remedies.sentences import advice, quoted_by
 
@@ -107,7 +109,8 @@ def test_the_named_tests_exist() -> None:
 
 def without_row() -> set[str]:
     """The advice that no row follows, each as its file and its start."""
-    followed = {quoted_by(words) for row in ROWS.values() for words in row.remedies}
+    quotes = [words for row in (ROWS | COMMAND_ROWS).values() for words in row.remedies]
+    followed = set(map(quoted_by, [*quotes, *PERMIT_ROWS]))
     return {f"{file}: {text[:80].strip()}" for file, text in advice() if (file, text) not in followed}
 
 

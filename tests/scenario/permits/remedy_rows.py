@@ -1,0 +1,135 @@
+"""The messages about a permit, and how the user who gets one follows it. Each row ends with an active permit."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+
+import yaml
+from click.testing import CliRunner, Result
+
+from manager.cli.commands import main
+from tests.realserver.access import Access
+from tests.support.api import Manifest, eventually, ref
+from tests.support.permits import Permits, role_binding
+from tests.support.stage import RBAC, VERSION
+
+
+@dataclass
+class Desk:
+    """A template that lets its requester list Pods, and a terminal for each user."""
+
+    permits: Permits
+    server: Access
+    folder: Path
+    words: str  # the advice that the message must have
+
+    def __post_init__(self) -> None:
+        stage = self.permits.stage
+        rule = {"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}
+        stage.create(ref(f"{RBAC}/v1", "ClusterRole", stage.name("pods")) | {"rules": [rule]})
+        self.binding = role_binding("access", self.permits.home, stage.name("pods"), self.permits.alice)
+        self.template = self.permits.global_template("pods", {"policy": {"protect": True}, "targets": [self.binding]})
+
+    def hears(self, message: str) -> str:
+        """Check that the message has the advice, and return it."""
+        assert self.words in message, message
+        return message
+
+    def run(self, line: str, user: str | None = None) -> Result:
+        """Run `copyhold`, by default as an administrator."""
+        kubeconfig = self.server.kubeconfig(self.folder / "kubeconfig", as_user=user)
+        return CliRunner().invoke(main, line.split(), env={"KUBECONFIG": str(kubeconfig)}, prog_name="copyhold")
+
+    def follow(self, message: str, user: str | None) -> None:
+        """Run the last command of a message with the advice."""
+        result = self.run(self.hears(message).rpartition("copyhold ")[2].partition("`")[0].partition("\n")[0], user)
+        assert result.exit_code == 0, result.output
+
+    def grant(self, permit: Manifest | None = None) -> Manifest:
+        """Approve this permit or a new one, and wait until it is active."""
+        permits = self.permits
+        requested = permits.reaches(permit, "Requested") if permit else permits.asked(self.template)
+        return permits.reaches(permits.approve(requested), "Active")
+
+    def grant_again(self) -> None:
+        """The access has ended, and the next permit grants it."""
+        self.permits.stage.gone(self.binding)
+        self.grant()
+
+    def file(self, manifest: Manifest) -> Path:
+        """A file with the object."""
+        (path := self.folder / "file.yaml").write_text(yaml.safe_dump(manifest))
+        return path
+
+    def request(self) -> Manifest:
+        """A permit as in a file."""
+        template = {"kind": self.template["kind"], "name": self.template["metadata"]["name"]}
+        permit = ref(VERSION, "ResourcePermit", self.permits.stage.name("mine"), self.permits.home)
+        return permit | {"spec": {"template": template}}
+
+
+def withdrawn_by_another(desk: Desk) -> None:
+    """Another requester deletes the request, and a reviewer follows the advice."""
+    permits = desk.permits
+    permit = permits.asked(desk.template)
+    desk.follow(permits.as_(permits.requester("carol")).delete(permit).expect(403, 422).message, permits.bob)
+    permits.reaches(permit, "Denied")
+    desk.grant()
+
+
+def deleted_while_active(desk: Desk) -> None:
+    """The requester wants to end the access."""
+    permits = desk.permits
+    permits.bound("alice", "copyhold-permit-requester")
+    desk.follow(permits.as_(permits.alice).delete(desk.grant()).expect(403, 422).message, permits.alice)
+    desk.grant_again()
+
+
+def owned_by_another(desk: Desk) -> None:
+    """An administrator adds a label and an owner."""
+    permits = desk.permits
+    permit, labels = permits.asked(desk.template), {"labels": {"team": "red"}}
+    owner = ref(VERSION, desk.template["kind"], "") | {key: desk.template["metadata"][key] for key in ("name", "uid")}
+    del owner["metadata"]
+    desk.hears(
+        permits.stage.api.merge_patch(permit, {"metadata": labels | {"ownerReferences": [owner]}}).expect(403, 422).message
+    )
+    permits.stage.api.merge_patch(permit, {"metadata": labels}).expect(200)
+    desk.grant(permit)
+
+
+def deleted_target(desk: Desk) -> None:
+    """An administrator wants to end the access."""
+    desk.grant()
+    desk.follow(desk.permits.stage.api.delete(desk.binding).expect(403).message, None)
+    desk.grant_again()
+
+
+def template_in_use(desk: Desk) -> None:
+    """The file gives the template another ServiceAccount."""
+    desk.grant()
+    name = desk.template["metadata"]["name"]
+    spec = desk.template["spec"] | {"impersonation": {"name": "other", "namespace": desk.permits.home}}
+    line = f"apply -f {desk.file(ref(VERSION, desk.template['kind'], name) | {'spec': spec})} --dry-run"
+    desk.follow(desk.run(line).output, None)
+    desk.permits.stage.gone(desk.binding)
+    eventually(lambda: desk.run(line).exit_code == 0)
+    desk.grant()
+
+
+def roles_of_a_permit(desk: Desk) -> None:
+    """The file has the permit without its template."""
+    line = f"rbac -f {desk.file(desk.request())}"
+    desk.hears(desk.run(line).output)
+    assert desk.template["metadata"]["name"] in desk.run(f"{line} --context real").stdout
+    desk.grant()
+
+
+PERMIT_ROWS: dict[str, Callable[[Desk], None]] = {
+    ": a reviewer can deny it with: copyhold permit deny ": withdrawn_by_another,
+    "): end it with: copyhold permit expire ": deleted_while_active,
+    "can add to metadata.ownerReferences: remove the new entry": owned_by_another,
+    "To end the permit, run: copyhold permit expire ": deleted_target,
+    "wait for its end, or run `copyhold permit expire ": template_in_use,
+    ": add that with -f, or use --context": roles_of_a_permit,
+}
