@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from manager.cli.common import Progress, confirm_data_option, failing_plainly, in_loop, plain
+from manager.cli.common import Progress, confirm_data_option, failing_plainly, in_loop, plain, say
 from manager.cli.help_sections import Sectioned
 from manager.cli.plan_sources import PlanSources, looking, source_options
 
@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from apis.meta import Manifest
     from apis.record import Record
     from manager.inspect.explain import Explanation, ParentClaim
+    from manager.inspect.planner import Planner
 
 SHOWN = 5
 """The maximum number of fields that are listed for one parameter."""
@@ -60,9 +61,13 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
     from manager.common.yaml_writer import compact_yaml
     from manager.inspect.explain import explain as ask
 
+    sources = PlanSources(files_namespace=place, **given)
+
     async def work() -> Explanation:
         with Progress() as progress:
-            async with looking(PlanSources(files_namespace=place, **given), progress) as planner:
+            async with looking(sources, progress) as planner:
+                if not sources.offline:
+                    await _warn_of_outage(planner)
                 return await ask(planner, word, place, field)
 
     found = in_loop(work())
@@ -75,6 +80,15 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
     for line in lines(found):
         click.echo(plain(line))
     return 0
+
+
+async def _warn_of_outage(planner: Planner) -> None:
+    from manager.overview.controller_health import Health, read_health
+
+    controller = await read_health(planner.reader, planner.now)
+    if controller.health is Health.DOWN and controller.version:  # otherwise a note says that its settings are unknown
+        command = f"kubectl get pods -n {controller.namespace}"
+        say(f"copyhold: warning: the controller is down, so nothing is applied and each state may be outdated: see `{command}`")
 
 
 # Text output.

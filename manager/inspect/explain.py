@@ -205,7 +205,8 @@ class _Explainer:
 
         notes = [note for parent, claim in attempts if (note := await self._absence(parent, claim))]
         no_parent = "no parent that you may read" if self.is_partial else "no parent"
-        unrelated = "" if notes else f", and {no_parent} renders it: correct the name, or the namespace (-n)"
+        remedy = "" if self.is_partial else ": correct the name, or the namespace (-n)"
+        unrelated = "" if notes else f", and {no_parent} renders it{remedy}"
         problem = Invalid(Reason.ABSENT, f"{key}: does not exist{unrelated}")
         for note in notes:
             problem.add_note(note)
@@ -214,7 +215,7 @@ class _Explainer:
         return problem
 
     async def _absence(self, parent: Parent, claim: ParentClaim) -> str:
-        found = self._coverage(parent)
+        found = await self._coverage(parent)
         is_selected = found is None or found.service is not Service.NOT_SELECTED
         if is_selected and claim.problem is not None:
             return f"{parent} cannot be rendered, so it may have the object: {claim.problem}"
@@ -222,12 +223,13 @@ class _Explainer:
             return f"{parent}: {claim.notes[0]}"
         return absence(self.key, found, (await self.inventory.of(parent)).values()) if found else ""
 
-    def _coverage(self, parent: Parent) -> Coverage | None:
+    async def _coverage(self, parent: Parent) -> Coverage | None:
         """None if the object has no namespace, or that is unknown."""
         world = self.cache.tenancy
         if self.key.namespace not in world.namespaces:
             return None
-        return coverage(parent, self.key.namespace, world, reserved_namespaces(self.planner.accounts.manager_namespace, world))
+        reserved = reserved_namespaces(self.planner.accounts.manager_namespace, world)
+        return coverage(parent, self.key.namespace, world, reserved, (await self.inventory.of(parent)).values())
 
     async def _claim(self, parent: Parent, hold: Holding | None, record: Record | None) -> ParentClaim:
         self.planner.progress(f"planning {parent}")
@@ -260,7 +262,7 @@ class _Explainer:
             influences=tuple(await influences(probe, desired, rendering, self.path)),
             frozen=frozen,
         )
-        if record is None and parent.status and (found := self._coverage(parent)) and found.service is Service.HELD_BACK:
+        if record is None and parent.status and (found := await self._coverage(parent)) and found.service is Service.HELD_BACK:
             claim = replace(claim, notes=(f"held back: {found.cause}",))
         return await self._with_removals(claim, probe, causes(parent.intent(), desired, plan_ctx.tenancy, frozen=frozen))
 

@@ -1,21 +1,27 @@
 """Reads which parents select a namespace, as far as a user may read the namespaces and Tenants."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
+from dataclasses import replace
 
 from apis.copyhold.tenant import KIND as TENANT
 from apis.kind import Parent
 from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Gone, Invalid
+from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem
+from apis.record import Record
 from apis.values import value_class
-from manager.kube.interfaces import ClusterReader
+from manager.kube.interfaces import Cluster, ClusterReader
 from manager.kube.published_settings import controller_namespace, read_binding, read_settings
 from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
+from manager.reconcile.storage.inventory import Inventory
 from policy.account import Accounts
-from policy.findings.coverage import Coverage, coverages
+from policy.findings.coverage import Coverage, coverage, coverages, in_order
+from policy.findings.places import namespaces_of
 from policy.platforms import NO_PRESET
 from policy.published_settings import combine
 from policy.tenancy import Tenancy, TenantSource, reserved_namespaces
 from policy.tenancy_index import TenancyIndex, tenant_selector
+
+RecordsOf = Callable[[Parent], Awaitable[Collection[Record]]]
 
 
 @value_class
@@ -33,9 +39,23 @@ class NamespaceView:
         """The name of its Tenant, or "" if it has none or that is unknown."""
         return self.world.owner.get(self.name, "")
 
-    def coverages(self, subjects: Iterable[Parent]) -> list[Coverage]:
+    async def coverages(self, subjects: Iterable[Parent], records_of: RecordsOf) -> list[Coverage]:
         """What each parent does for the namespace."""
-        return [] if self.gap else coverages(subjects, self.name, self.world, self.reserved)
+        found = [] if self.gap else coverages(subjects, self.name, self.world, self.reserved)
+        return in_order([await self._completed(each, records_of) if each.needs_inventory else each for each in found])
+
+    async def _completed(self, partial: Coverage, records_of: RecordsOf) -> Coverage:
+        try:
+            records = await records_of(partial.parent)
+        except Problem as problem:
+            return replace(partial, cause=f"its inventory cannot be read: {problem}")
+        return coverage(partial.parent, self.name, self.world, self.reserved, records)
+
+
+async def read_records(cluster: Cluster, parent: Parent, namespace: str) -> list[Record]:
+    """The records of the targets in a namespace. Raises a Problem."""
+    records = (await Inventory.load(cluster, parent)).records
+    return [record for record in records.values() if namespace in namespaces_of([record])]
 
 
 async def read_namespace(reader: ClusterReader, name: str) -> NamespaceView:
@@ -43,7 +63,7 @@ async def read_namespace(reader: ClusterReader, name: str) -> NamespaceView:
     try:
         namespaces = await _namespaces(reader, name)
     except Forbidden:
-        return NamespaceView(name, Tenancy({}, {}), gap=f"you may not get namespace {name}")
+        return NamespaceView(name, Tenancy({}, {}), gap=f"you may not get namespace {name}, which the role view allows")
     if not any(each["metadata"]["name"] == name for each in namespaces):
         return NamespaceView(name, Tenancy({}, {}), gap=f"namespace {name} does not exist")
 

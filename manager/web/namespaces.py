@@ -6,16 +6,18 @@ from typing import NamedTuple
 
 from aiohttp import web
 
+from apis.kind import Parent
 from apis.meta import MANAGED, Manifest
 from apis.problems import Forbidden, Problem
+from apis.record import Record
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.kube.resources import NAMESPACES
-from manager.overview.namespace_view import read_namespace
+from manager.overview.namespace_view import read_namespace, read_records
 from manager.web.overview import with_permissions
 from manager.web.page import Page
 from manager.web.subjects import read_subjects
-from manager.web.viewer import CONNECTIONS
+from manager.web.viewer import CONNECTIONS, Viewer
 from policy.findings.collect import KINDS, findings
 from policy.overview.placements import Placement, placements_of, selection_of
 
@@ -47,7 +49,7 @@ async def show(page: Page) -> web.Response:
     subjects = await read_subjects(page, KINDS)
     exceptions = [each for each in contents.placements if each.overrides]
     view = await viewer.cached((namespace, "view"), partial(read_namespace, viewer.cluster, namespace))
-    coverages = view.coverages(subjects.items)
+    coverages = await view.coverages(subjects.items, partial(_records, viewer, namespace))
     found = page.slice(findings(subjects.items, viewer.now(), namespace, coverages), "findings", 10)
     return page.render(
         "namespace",
@@ -62,6 +64,11 @@ async def show(page: Page) -> web.Response:
         found=found,
         rows=await with_permissions(page, found.shown),
     )
+
+
+async def _records(viewer: Viewer, namespace: str, parent: Parent) -> list[Record]:
+    load = partial(read_records, viewer.cluster, parent, namespace)
+    return await viewer.cached((parent.uid, namespace, "records"), load, version=parent.resource_version)
 
 
 async def _read(cluster: ApiCluster, namespace: str) -> Contents:

@@ -1,11 +1,12 @@
-"""Says for a parent and a namespace whether it is served, not selected or held back. It reads only the parent's status."""
+"""Says for a parent and a namespace whether it is served, not selected or held back. It renders nothing."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 from enum import StrEnum
 
 from apis.intent import Group, Intent, ScopeKind
 from apis.kind import Parent
+from apis.meta import Key
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import Record
@@ -15,7 +16,7 @@ from policy.findings.finding import UNREADABLE
 from policy.findings.places import ListedTargets, namespaces_of
 from policy.kube.conditions import ready_of
 from policy.overview.states import State, parent_standing, state_of, unit_standings
-from policy.plan.messages.failures import counted
+from policy.plan.messages.failures import counted, some
 from policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy
 
 _OF_SOME_UNITS = frozenset({Reason.FAILED, Reason.UNHEALTHY, Reason.PROGRESSING, Reason.ROLLOUT_HALTED, Reason.PRUNE_BLOCKED})
@@ -39,6 +40,8 @@ class Coverage:
     service: Service
     cause: str = ""
     excluded: tuple[tuple[Group, str], ...] = ()
+    targets: tuple[Key, ...] = ()  # those in the namespace, if it is served
+    needs_inventory: bool = False  # the status of a large parent lacks the answer
 
     @property
     def is_open(self) -> bool:
@@ -47,14 +50,19 @@ class Coverage:
 
     @property
     def text(self) -> str:
-        """The cause, and what the groups leave out."""
-        return "; ".join(dict.fromkeys(filter(None, (self.cause, *(cause for _, cause in self.excluded)))))
+        """The cause or the targets, and what the groups leave out."""
+        targets = some([f"{key.kind} {key.name}" for key in self.targets])
+        return "; ".join(dict.fromkeys(filter(None, (self.cause, targets, *(cause for _, cause in self.excluded)))))
 
 
 def coverages(subjects: Iterable[Parent], namespace: str, world: Tenancy, reserved: frozenset[str]) -> list[Coverage]:
     """One entry for each parent, except for the local parents of other tenants. The namespace must exist."""
     parents = (each for each in subjects if each.kind.lower is not None and not each.traits.temporary)
-    found = [coverage(each, namespace, world, reserved) for each in parents if _is_related(each, namespace, world)]
+    return in_order(coverage(each, namespace, world, reserved) for each in parents if _is_related(each, namespace, world))
+
+
+def in_order(found: Iterable[Coverage]) -> list[Coverage]:
+    """The entries that may lack something come first."""
     return sorted(found, key=lambda each: (list(Service).index(each.service), str(each.parent)))
 
 
@@ -65,18 +73,20 @@ def _is_related(parent: Parent, namespace: str, world: Tenancy) -> bool:
     return (is_same_tenant and parent.traits.has_groups) or namespace in namespaces_of(ListedTargets(parent).records)
 
 
-def coverage(parent: Parent, namespace: str, world: Tenancy, reserved: frozenset[str]) -> Coverage:
-    """The relation of a parent to an existing namespace."""
+def coverage(
+    parent: Parent, namespace: str, world: Tenancy, reserved: frozenset[str], inventory: Collection[Record] | None = None
+) -> Coverage:
+    """The relation of a parent to an existing namespace. Without the `inventory`, only the status counts."""
     try:
-        return _coverage(parent, parent.intent(), namespace, world, reserved)
+        return _coverage(parent, ListedTargets(parent, inventory), namespace, world, reserved)
     except Invalid as problem:
         return Coverage(parent, Service.UNKNOWN, f"its spec is not valid: {problem}")
     except UNREADABLE as error:
         return Coverage(parent, Service.UNKNOWN, f"its status cannot be read ({type(error).__name__})")
 
 
-def _coverage(parent: Parent, intent: Intent, namespace: str, world: Tenancy, reserved: frozenset[str]) -> Coverage:
-    targets = ListedTargets(parent)
+def _coverage(parent: Parent, targets: ListedTargets, namespace: str, world: Tenancy, reserved: frozenset[str]) -> Coverage:
+    intent = parent.intent()
     here = [record for record in targets.records if namespace in namespaces_of([record]) and not record.gone]
     by_namespace = intent.scope.kind in BY_NAMESPACE
     outside = scope_exclusion(intent, world, namespace, reserved)
@@ -96,21 +106,22 @@ def _of_selected(
 ) -> Coverage:
     unit = {ScopeKind.NONE: "", ScopeKind.TENANT: world.owner.get(namespace, "")}.get(intent.scope.kind, namespace)
     obstacle = _parent_obstacle(parent) or _target_obstacle(here) or _unit_obstacle(parent, unit)
-    ready = ready_of(parent.status)
-    if not here and intent.scope.kind not in BY_NAMESPACE:
-        if obstacle or not targets.has_all:
-            return Coverage(parent, Service.UNKNOWN, obstacle or "its status does not list all its targets")
-        return Coverage(parent, Service.NOT_SELECTED, f"it has scope {intent.scope.kind}, and no target in this namespace")
-    if not here and intent.scope.kind in WITH_TENANTS and world.unknown and intent.scope.home != namespace:
+    is_selection_known = intent.scope.kind not in WITH_TENANTS or not world.unknown or intent.scope.home == namespace
+    is_selected = bool(here) or (intent.scope.kind in BY_NAMESPACE and is_selection_known)
+    if is_selected and obstacle:
+        return Coverage(parent, Service.HELD_BACK, obstacle)
+    if not targets.has_all:
+        return Coverage(parent, Service.UNKNOWN, "its status does not list all its targets", needs_inventory=True)
+    if here:
+        return Coverage(parent, Service.SERVED, targets=tuple(sorted(record.key for record in here)))
+    if is_selected:
+        last = ready_of(parent.status)["message"]
+        return Coverage(parent, Service.HELD_BACK, f"it selects the namespace, but has no target in it; its last result: {last}")
+    if intent.scope.kind in BY_NAMESPACE:
         return Coverage(parent, Service.UNKNOWN, world.unknown)
     if obstacle:
-        return Coverage(parent, Service.HELD_BACK, obstacle)
-    if targets.has_all and not here:
-        return Coverage(parent, Service.HELD_BACK, f"it selects the namespace, and has no target in it: {ready['message']}")
-    has_all_failures = ready["reason"] != Reason.PROGRESSING and targets.has_all_failures
-    if not targets.has_all and not has_all_failures:
-        return Coverage(parent, Service.UNKNOWN, f"its status does not list all its targets: {ready['message']}")
-    return Coverage(parent, Service.SERVED)
+        return Coverage(parent, Service.UNKNOWN, obstacle)
+    return Coverage(parent, Service.NOT_SELECTED, f"it has scope {intent.scope.kind}, and no target in this namespace")
 
 
 def _parent_obstacle(parent: Parent) -> str:

@@ -13,24 +13,22 @@ from policy.removal.containers import NAMESPACE
 
 
 class ListedTargets:
-    """The records in a status. They are parsed only if the parent has a finding."""
+    """The records in a status, or the whole `inventory` if that was read. They are parsed only if they are needed."""
 
-    def __init__(self, parent: Parent) -> None:
+    def __init__(self, parent: Parent, inventory: Collection[Record] | None = None) -> None:
         self._parent = parent
-        self.has_all = "records" not in parent.status
+        self._inventory = inventory
+        self.has_all = inventory is not None or "records" not in parent.status
 
     @cached_property
     def records(self) -> Collection[Record]:
         """All records, or the failed ones of a large parent."""
+        if self._inventory is not None:
+            return self._inventory
         try:
             return records_of(self._parent.status.get("processedItems") or ()).values()
         except Blocked:  # the parent reports that in Ready, and it must not hide the other parents
             return ()
-
-    @property
-    def has_all_failures(self) -> bool:
-        """Whether every failed target is among the records."""
-        return self.has_all or len(self.records) < FAILED
 
     def everywhere(self) -> Places:
         """The places of a finding about the whole parent."""
@@ -40,7 +38,7 @@ class ListedTargets:
         """The namespaces of these targets and units. Without either, those of the whole parent."""
         if "" in units or not (failed or units):
             return self.everywhere()
-        complete = not failed or self.has_all_failures
+        complete = self.has_all or not failed or len(self.records) < FAILED
         if (self._parent.object.get("spec") or {}).get("scope") != ScopeKind.TENANT:
             return Places(tuple(sorted({*namespaces_of(failed), *units})), complete)
         of_tenants = [record for record in self.records if record.unit in units]

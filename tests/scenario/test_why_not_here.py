@@ -2,11 +2,14 @@
 
 import json
 import re
+from unittest.mock import AsyncMock
 
 import pytest
 from click.testing import CliRunner
 
 from manager.cli.commands import main
+from manager.overview import controller_health
+from manager.overview.controller_health import ControllerHealth, Health
 from tests.support.api import eventually, ref
 from tests.support.rbac import allowed
 from tests.support.shared_console import sharing
@@ -14,6 +17,8 @@ from tests.support.stage import VERSION, config_map, group
 from tests.support.user_plans import kubeconfig_of
 
 pytestmark = pytest.mark.essential
+
+SERVED = "served", "Secret registry"
 
 
 def runner(kubeconfig):
@@ -61,7 +66,7 @@ def test_a_misspelled_label_and_then_a_cordon_are_named(stage, platform):
     output = platform(f"explain secret/registry -n {shop}", 1)
     assert f"{title} does not select the namespace: {cause}" in output
     assert "correct the name" not in output
-    assert (entry(platform, parent, shop), entry(platform, parent, served)) == (("not selected", cause), ("served", ""))
+    assert (entry(platform, parent, shop), entry(platform, parent, served)) == (("not selected", cause), SERVED)
 
     stage.edit(parent, cordoned=True)
     eventually(lambda: "cordoned" in entry(platform, parent, served)[1])
@@ -72,7 +77,7 @@ def test_a_misspelled_label_and_then_a_cordon_are_named(stage, platform):
     assert "held back: it is cordoned" in platform(f"explain secret/registry -n {shop}")
 
     stage.edit(parent, cordoned=False)
-    eventually(lambda: entry(platform, parent, shop) == ("served", ""))
+    eventually(lambda: entry(platform, parent, shop) == SERVED)
 
 
 @pytest.mark.e2e
@@ -89,6 +94,26 @@ def test_a_missing_source_and_a_missing_namespace_are_named(stage, platform):
     output = platform(f"status -n {stage.name('typo')}", None)
     assert "does not exist" in output
     assert "needs attention" not in output
+
+
+@pytest.mark.e2e
+def test_a_large_parent_is_judged_by_its_inventory(stage, platform):
+    served, late = stage.namespace("served"), stage.namespace("late")
+    label(stage, served, "prod")
+    targets = group(*(config_map(f"c{at}") for at in range(201)), namespaceSelector={"matchLabels": {stage.mark: "prod"}})
+    with stage.stopped_manager():
+        parent = stage.global_resource("large", targets, scope="AllNamespaces")
+        stage.ready(parent)
+    assert "records" in stage.read(parent)["status"]
+    label(stage, late, "prod")
+    assert [entry(platform, parent, each)[0] for each in (served, late)] == ["served", "held back"]
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("health", list(Health))
+def test_explain_warns_while_the_controller_is_down(stage, platform, monkeypatch, health):
+    monkeypatch.setattr(controller_health, "read_health", AsyncMock(return_value=ControllerHealth(health, "", "1", "system")))
+    assert ("the controller is down" in platform(f"explain cm/absent -n {stage.home}", 1)) == (health is Health.DOWN)
 
 
 def copy_of(name, namespace):

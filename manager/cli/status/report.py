@@ -66,14 +66,18 @@ class Report:
 
 
 def report_of(
-    controller: ControllerHealth, sources: Sequence[Source], namespace: str, now: datetime, view: NamespaceView | None = None
+    controller: ControllerHealth,
+    sources: Sequence[Source],
+    namespace: str,
+    now: datetime,
+    view: NamespaceView | None = None,
+    coverages: Sequence[Coverage] = (),
 ) -> Report:
     """The report for a namespace, or for all."""
     subjects = [subject for source in sources for subject in source.subjects]
     counts = Counter(_noun(subject.kind) for subject in subjects)
     omitted = (each for each in sources if each.listing is None or (each.namespace and not each.name))
     omissions = [Omission(source.kind, source.namespace) for source in omitted]
-    coverages = view.coverages(subjects) if view else []
     found = findings(subjects, now, namespace, coverages)
     return Report(controller, {noun: counts[noun] for noun in _NOUNS}, found, omissions, now, view, coverages)
 

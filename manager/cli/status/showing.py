@@ -5,6 +5,7 @@ import json
 import time
 from contextlib import suppress
 from datetime import UTC, datetime
+from functools import partial
 
 import click
 
@@ -18,7 +19,7 @@ from manager.common.frontends import report_retry
 from manager.kube.client import ApiCluster
 from manager.kube.clock import ServerTime
 from manager.overview.controller_health import read_health
-from manager.overview.namespace_view import read_namespace
+from manager.overview.namespace_view import read_namespace, read_records
 from manager.overview.subjects import Source, read_sources
 from policy.findings.collect import KINDS
 
@@ -79,8 +80,13 @@ def _readable(sources: list[Source], namespace: str) -> list[Source]:
 
 
 async def _report(cluster: ApiCluster, sources: list[Source], request: Request, now: datetime) -> Report:
-    view = await read_namespace(cluster, request.namespace) if request.namespace and not request.name else None
-    return report_of(await read_health(cluster, now), sources, request.namespace, now, view)
+    health, namespace = await read_health(cluster, now), request.namespace
+    if not namespace or request.name:
+        return report_of(health, sources, namespace, now)
+    view = await read_namespace(cluster, namespace)
+    subjects = [subject for source in sources for subject in source.subjects]
+    coverages = await view.coverages(subjects, partial(read_records, cluster, namespace=namespace))
+    return report_of(health, sources, namespace, now, view, coverages)
 
 
 async def _watch(cluster: ApiCluster, sources: list[Source], request: Request, now: ServerTime) -> None:

@@ -45,8 +45,8 @@ def expression(key, operator, *values):
 
 CORDONED = parent(conditions=(READY, "Cordoned True Cordoned"), spec={"cordoned": True}, processedItems=ELSEWHERE)
 CASES = {
-    "served": (parent(processedItems=HERE), "served", ""),
-    "a failure elsewhere": (parent(conditions=[BROKEN], processedItems=HERE + items(mill="Refused")), "served", ""),
+    "served": (parent(processedItems=HERE), "served", "ConfigMap x"),
+    "a failure elsewhere": (parent(conditions=[BROKEN], processedItems=HERE + items(mill="Refused")), "served", "ConfigMap x"),
     "one of two groups": (parent({}, PROD, processedItems=HERE), "served", "spec.resources[1].namespaceSelector needs"),
     "a label's value": (parent(PROD), "not selected", "namespaceSelector needs stage=prod, and the namespace has stage=prd"),
     "no label": (parent(expression("a", "Exists")), "not selected", "needs the label a, and the namespace has no label a"),
@@ -70,9 +70,8 @@ CASES = {
     "a failed target": (parent(conditions=[BROKEN], processedItems=items(shop="Refused")), "held back", "shop/x: Refused"),
     "a template": (parent(conditions=[BROKEN], renderFailures=[{"units": ["shop"], "message": "no key"}]), "held back", "no key"),
     "a later wave": (parent(rollout={"pending": ["shop"]}, processedItems=HERE), "held back", "later wave"),
-    "no source": (parent(processedItems=ELSEWHERE), "held back", "has no target in it: why"),
-    "large": (parent(**LARGE), "served", ""),
-    "large and busy": (parent(conditions=["Ready Unknown Progressing"], **LARGE), "unknown", "does not list all"),
+    "no source": (parent(processedItems=ELSEWHERE), "held back", "has no target in it; its last result: why"),
+    "large": (parent(**LARGE), "unknown", "does not list all"),
     "an unreadable status": (parent(rollout={"phase": "Later"}), "unknown", "its status cannot be read"),
     "an invalid spec": (parent(spec={"scope": "Galaxy"}), "unknown", "its spec is not valid"),
 }
@@ -83,7 +82,6 @@ def test_the_coverage_names_the_cause(given, service, text):
     found = coverage(given, "shop", WORLD, RESERVED)
     assert found.service == service
     assert text in found.text
-    assert bool(found.text) == bool(text)
 
 
 def test_a_namespace_has_a_cause_exactly_if_the_controller_leaves_it_out():
@@ -126,7 +124,7 @@ def test_a_cordon_is_a_finding_for_a_namespace_that_has_joined_since():
         (parent(PROD), "typo", ""),
         (parent(PROD | {"targets": [config_map("{{ a }}")]}, processedItems=ELSEWHERE), "x", "does not select"),
         (parent({}, PROD, processedItems=HERE), "x1", "only with other groups: spec.resources[1]"),
-        (parent({}, PROD, processedItems=ELSEWHERE), "x", "does not render it here: it selects the namespace, and has no"),
+        (parent({}, PROD, processedItems=ELSEWHERE), "x", "does not render it here: it selects the namespace, but has no"),
     ],
 )
 def test_a_missing_object_is_explained_by_the_parents_that_name_it(given, name, text):
