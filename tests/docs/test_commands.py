@@ -13,7 +13,7 @@ import pytest
 
 from manager.cli.commands import main
 from tests.docs.console import CLUSTER, Step, Terminal, sections, shows, steps
-from tests.docs.pages import DOCS, PAGES, ROOT, Block, blocks
+from tests.docs.pages import DOCS, PAGES, README, ROOT, Block, blocks
 from tests.support.embedded import EmbeddedServer
 
 NOT_RUN = (
@@ -31,13 +31,10 @@ NOT_RUN = (
 )
 """Commands that take minutes or run these tests. The test only checks that they exist."""
 
-# tests/node/test_tutorial.py runs the Helm tutorial, which needs a real control plane. test_recipes.py runs the recipes.
+# tests/node/test_tutorial.py runs the Helm tutorial, which needs a real control plane. test_recipes.py runs the recipes,
+# and test_readme.py the README.
 RUN_ELSEWHERE = ("helm-install.md", "recipes.md", "copy-secret.md", "baseline.md")
-RUN = [page for page in PAGES if list(steps(page.read_text())) and page.name not in RUN_ELSEWHERE]
-
-
-def test_readme_has_commands() -> None:
-    assert ROOT / "README.md" in RUN
+RUN = [page for page in PAGES if list(steps(page.read_text())) and page.name not in RUN_ELSEWHERE and page != README]
 
 
 @pytest.fixture
@@ -50,7 +47,7 @@ def environment(kubectl: Path, tmp_path: Path) -> dict[str, str]:
     home.mkdir()
     path = os.pathsep.join([str(Path(sys.executable).parent), str(kubectl.parent), "/usr/local/bin", "/usr/bin", "/bin"])
     make = {"VENV": str(Path(sys.executable).parents[1]), "MAKEFLAGS": "READY="}
-    return {"PATH": path, "HOME": str(home), "KUBE_EDITOR": "true"} | make
+    return {"PATH": path, "HOME": str(home), "PYTHONPATH": str(ROOT), "KUBE_EDITOR": "true"} | make
 
 
 @pytest.mark.e2e
@@ -72,10 +69,14 @@ def test_the_commands_of_a_page_run(page: Path, environment: dict[str, str], tmp
             cluster = {"KUBECONFIG": str(server.access.kubeconfig(tmp_path / "kubeconfig"))} if server is not None else {}
             with closing(Terminal(ROOT if page.parent == ROOT else folder, environment | cluster, tmp_path)) as terminal:
                 for step in section:
-                    _exists(step) if isinstance(step, Step) and step.command.startswith(NOT_RUN) else terminal.run(step)
+                    follow(terminal, step)
 
 
-def _exists(step: Step) -> None:
+def follow(terminal: Terminal, step: Step | Block) -> None:
+    """Run a step. Of a command in NOT_RUN, only check that it exists."""
+    if isinstance(step, Block) or not step.command.startswith(NOT_RUN):
+        terminal.run(step)
+        return
     program, *words = step.command.split()
     if program == "make":
         targets = [word for word in words if "=" not in word]

@@ -28,11 +28,13 @@ def test_the_first_block(copyhold_cluster, capsys):
         assert "Create ConfigMap settings\\nCreate Secret key\\nTrue reconciled 2 targets" in capsys.readouterr().out
 
         client.Configuration.set_default(api.configuration)
-        exec(pathlib.Path("readme.txt").read_text(), names := {"client": client, "copyhold": copyhold, "owner": owner})
-        assert [item.name for item in names["result"].items] == ["settings"]
+        settings = client.V1ConfigMap(metadata=client.V1ObjectMeta(name="settings"), data={"port": "5432"})
+        with copyhold.connect(client.ApiClient()) as manager:
+            result = manager.reconcile(owner, [copyhold.Group("config", targets=[settings])])
+        assert [item.name for item in result.items] == ["settings"]
 
     end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(hours=1)
-    assert 0 < asyncio.run(page1.preview(owner, names["settings"], end)).requeue_after <= 3600
+    assert 0 < asyncio.run(page1.preview(owner, settings, end)).requeue_after <= 3600
 """
 
 
@@ -45,8 +47,6 @@ def test_programs_pass_mypy_and_run_with_the_wheel(tmp_path: Path) -> None:
     for number, text in enumerate(pages):
         (work / f"page{number}.py").write_text(text)
     shutil.copy(EXAMPLE.with_name("grant") / "grant.py", work)
-    [shown] = [block.text for block in blocks((DOCS.parent / "README.md").read_text()) if block.language == "python"]
-    (work / "readme.txt").write_text(shown)
     (work / "test_driver.py").write_text(DRIVER)
     (work / "wrong.py").write_text('import copyhold\ncopyhold.Policy(deletion="Keep")\n')
 
