@@ -47,8 +47,27 @@ $ kubectl wait pdb/web-default -n shop --for=create
 $ kubectl patch pdb team -n shop -p '{"spec": {"selector": {}}}'
 $ kubectl wait pdb/web-default -n shop --for=delete
 ```
+```console
+$ kubectl label namespace shop tier=critical pci=true
+$ kubectl wait configmap/audit -n shop --for=create
+$ kubectl get configmap audit -n default
+Error from server (NotFound): configmaps "audit" not found
+```
+```console
+$ kubectl patch secret internal-tls -n platform -p '{"data": {"ca.crt": null}}'
+$ kubectl wait gtr/internal-ca --for=condition=Ready=False
+$ kubectl delete secret internal-tls -n platform
+$ kubectl get gtr/internal-ca -o jsonpath={.status.conditions[*].message}
+...internal-tls...
+$ kubectl get configmap internal-ca -n shop -o jsonpath={.data}
+{"ca.crt":"second-ca"}
+$ kubectl create secret generic internal-tls -n platform \
+    --from-literal=ca.crt=third-ca
+```
 """
-"""Checks the prose: the digest after an undo and for `binaryData`, and each form of selector in a team's own budget."""
+"""Checks the prose: the digest after an undo and for `binaryData`, each form of selector in a team's own budget,
+a namespace with both labels or with none, and a missing CA.
+"""
 
 APPLICATION = [
     ref("v1", "Namespace", "gateway"),
