@@ -25,10 +25,10 @@ from manager.dryrun.overlay import is_encrypted
 from manager.dryrun.partial_change import GivenObjects
 from manager.inspect.inputs import copyhold_objects
 from manager.inspect.planner import Planner
-from manager.inspect.rbac import rbac, takes
+from manager.inspect.rbac import TENANT_CAN_USE, rbac, takes
 from manager.kube.resources import SERVICE_ACCOUNTS
 from policy.apply.field_managers import kept_keys, removed_keys, replaces_created_keys
-from policy.apply.grants import Objects, belongs_to, gained, interim_roles, is_elsewhere, is_generated
+from policy.apply.grants import Objects, belongs_to, gained, grants_of, interim_roles, is_elsewhere, is_generated
 from policy.apply.offer import binder_orders
 from policy.apply.ordering import Order, in_order, predecessors
 from policy.plan.messages.failures import some
@@ -85,6 +85,22 @@ class Change:
         written = {write.key for write in self.objects}
         offers = binder_orders([parent for parent in self.parents if parent.ref.key in written])
         return offers | {risk.order for _, risk in self.forecast.risks if risk.order}
+
+
+def only_widens(first: Change, second: Change) -> bool:
+    """Whether the second plan only grants the permissions of the first in further namespaces of a Tenant that was unknown."""
+    announced = {report.parent.ref.key for report in first.forecast.unknown if report.parent.namespace}
+    if any(parent.ref.key not in announced for parent in second.parents) or any(write.changes for write in second.objects):
+        return False
+    accepted = {
+        (holder, each._replace(namespace="")) for holder, granted in grants_of(first.roles.interim).items() for each in granted
+    }
+    added = gained(second.roles.live, second.roles.interim)
+    return all(
+        each.namespace and (holder, each._replace(namespace="")) in accepted
+        for holder, granted in added.items()
+        for each in granted
+    )
 
 
 def _position(write: Write) -> int:
@@ -151,6 +167,8 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     before = UserView(session.planner_for(parents).reader, pending=pending)
     planner = replace(planner, given=GivenObjects([write.key for write in changed], before))
     shown = await forecast(planner, parents, session.planner_for(parents))
+    for_administrators = {f"{report.parent}: {TENANT_CAN_USE}" for report in shown.unknown}  # the user is that tenant
+    roles = replace(roles, warnings=[warning for warning in roles.warnings if warning not in for_administrators])
     change = Change(parents, objects, roles, shown, planner, list(_key_warnings(planned)))
     _check_specs(change)
     check_order(change.forecast, changed)

@@ -7,6 +7,7 @@ from dataclasses import replace
 from apis.kind import Parent
 from apis.meta import RBAC, Key, Manifest, text_at
 from apis.problems import Blocked, Gone, Invalid, Stale
+from apis.reasons import Reason
 from apis.values import value_class
 from manager.apply.accounts import check_unused
 from manager.apply.change import offering_skip
@@ -23,7 +24,9 @@ from manager.inspect.planner import Planner
 from manager.kube.interfaces import Resource
 from manager.kube.resources import RBAC_RESOURCES, SERVICE_ACCOUNTS
 from policy.apply.grants import Objects, is_elsewhere
+from policy.apply.keeping import check_keepable, keeping_spec
 from policy.apply.planned_state import check_as_planned
+from policy.plan.decide import Verb
 from policy.rbac.generated import ENDS_WITH_PARENT, role_name
 from policy.tenancy import terminating
 
@@ -39,12 +42,15 @@ class Removal:
     accounts: Objects  # the ServiceAccounts of offers
 
 
-async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: bool, force: bool) -> Removal:
-    """Plan and check the deletions. Writes nothing, and raises a Problem."""
+async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: bool, force: bool, keeps: bool) -> Removal:
+    """Plan and check the deletions. With `keeps`, the targets stay. Writes nothing, and raises a Problem."""
     cluster = session.cluster
     parents = [live for parent in named if (live := await session.read(parent))]
     for parent in parents:
         await check_verb(cluster, "delete", await _resource(session, parent), parent.ref.key)
+        if keeps:
+            check_keepable(parent, force=force)
+            await check_verb(cluster, "patch", await _resource(session, parent), parent.ref.key)
     roles = FoundRoles()
     if not skip_rbac:
         with offering_skip():
@@ -53,14 +59,34 @@ async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: 
     if not force:
         check_tools(deleted)
         check_role_tools(roles.own)
+    specs = {parent.ref.key: keeping_spec(parent) for parent in parents if keeps and not parent.deleting}
     planner = session.planner_for(named)
     planner = replace(
-        planner, reader=Deletions(planner.reader, deleted, planner.now), given=GivenObjects(deleted, planner.reader)
+        planner,
+        reader=Deletions(planner.reader, deleted, planner.now, specs),
+        given=GivenObjects(deleted, planner.reader),
     )
     planned = await forecast(planner, named, session.planner_for(named))
     refuse_risks(planned.risks)
+    if keeps:
+        _check_kept(planned, parents)
     accounts = {} if skip_rbac else await unused_accounts(session, parents)
     return Removal(parents, roles, planned, planner, accounts)
+
+
+def _check_kept(planned: Forecast, parents: Sequence[Parent]) -> None:
+    """Raise Blocked unless the deletion policy alone leaves each target as it is, and unlocked."""
+    uids = {parent.uid for parent in parents}
+    for report in (each for each in (*planned.reports, *planned.unknown) if each.parent.uid in uids):
+        if report.problem is not None:
+            raise report.problem.reworded(f"{report.parent}: the plan cannot show that its targets stay: {report.problem}")
+        for target in report.targets:
+            fault = f"{report.parent} cannot keep and unlock {target.decision.key}"
+            if target.outcome.verb in (Verb.REMOVE, Verb.RELEASE) or target.reason == Reason.ORPHAN_UNMATCHED:
+                remedy = "restore it in the spec, or let the parent remove it first"
+                raise Blocked(Reason.PRUNE_BLOCKED, f"{fault}, which it may no longer render: {remedy}")
+            if target.count == "failed":
+                raise Blocked(target.reason, f"{fault}: {target.message}")
 
 
 async def _deletable_roles(session: Session, named: Sequence[Parent], existing: Sequence[Parent]) -> FoundRoles:
@@ -104,6 +130,36 @@ async def delete_parent(session: Session, parent: Parent) -> None:
 
     with suppress(Gone):  # an earlier deletion has just ended
         await retried(attempt)
+
+
+async def orphan_parent(session: Session, parent: Parent) -> None:
+    """Like `delete_parent`, but the controller keeps the targets. Raises Blocked if the plan is outdated."""
+    resource = await _resource(session, parent)
+
+    async def read(planned: Parent) -> Parent:
+        found = await session.cluster.get(resource, parent.namespace, parent.name)
+        if found is None:
+            raise Blocked(Reason.STALE, f"{parent} has been deleted since the plan was made: check whether its targets exist")
+        live = Parent(parent.kind, found)
+        check_keepable(live, force=True)
+        if not live.deleting:
+            check_as_planned(parent.ref.key, planned.object, found)
+        return live
+
+    async def prepare() -> Parent:
+        live = await read(parent)
+        patch = {"metadata": {"resourceVersion": live.resource_version}, "spec": keeping_spec(live)}
+        return Parent(parent.kind, await session.cluster.merge_patch(resource, parent.namespace, parent.name, patch))
+
+    async def delete() -> None:
+        version = (await read(prepared)).resource_version
+        await session.cluster.delete(
+            resource, parent.namespace, parent.name, uid=parent.uid, resource_version=version, orphan=True
+        )
+
+    if not parent.deleting:
+        prepared = await retried(prepare)
+        await retried(delete)
 
 
 async def _read_if_present(session: Session, resource: Resource, key: Key, planned: Manifest | None) -> Manifest | None:

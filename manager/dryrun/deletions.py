@@ -48,14 +48,20 @@ def _check_predictable(key: Key) -> None:
 
 
 class Deletions(Layer):
-    """Parents, Templates and namespaces are terminating, as the controller sees them. Other deleted objects are absent."""
+    """Parents, Templates and namespaces are terminating, as the controller sees them. Other deleted objects are absent.
 
-    def __init__(self, below: ClusterReader, deleted: Mapping[Key, Manifest], now: datetime) -> None:
+    The parents in `specs` get that spec before their deletion.
+    """
+
+    def __init__(
+        self, below: ClusterReader, deleted: Mapping[Key, Manifest], now: datetime, specs: Mapping[Key, Manifest] | None = None
+    ) -> None:
         super().__init__(below)
         self.undeleted = below
         self.keys = frozenset(deleted)
         self._owners = _owners(deleted)
         self._time = format_time(now)
+        self._specs = specs or {}
 
     def deletes(self, key: Key) -> bool:
         """Whether the object or its namespace is deleted."""
@@ -89,7 +95,8 @@ class Deletions(Layer):
         is_source = actor is not None  # a source or an item counts until its deletion is complete
         if is_source or not _is_finalized(key):
             return None
-        return manifest | {"metadata": {"deletionTimestamp": self._time} | manifest["metadata"]}
+        edit = {"spec": self._specs[key]} if key in self._specs else {}
+        return manifest | edit | {"metadata": {"deletionTimestamp": self._time} | manifest["metadata"]}
 
 
 def _is_finalized(key: Key) -> bool:

@@ -23,7 +23,7 @@ async def named_object(reader: ClusterReader, text: str, namespace: str) -> tupl
     word, *names = text.split("/")
     if len(names) not in (1, 2) or not all((word, *names)):
         raise Invalid(Reason.INVALID, "write KIND/NAME or KIND/NAMESPACE/NAME, as in namespace/shop or secret/shop/registry")
-    resources = await _kinds(reader, word)
+    resources = await named_kinds(reader, word)
     if len(names) == 2:
         namespace = names[0]
         resources = [resource for resource in resources if resource.namespaced]
@@ -39,7 +39,8 @@ async def named_object(reader: ClusterReader, text: str, namespace: str) -> tupl
     return found.popitem()
 
 
-async def _kinds(reader: ClusterReader, word: str) -> list[Resource]:
+async def named_kinds(reader: ClusterReader, word: str) -> list[Resource]:
+    """The kinds that a word names, in all API groups. Raises Invalid if there is none."""
     # Files can contain Capsule's Tenants without their CRD.
     served = {(each.group, each.kind): each for each in (CAPSULE_TENANTS, *await reader.served())}.values()
     found = [each for each in served if has_name(each, word)]

@@ -45,6 +45,8 @@ from policy.rbac.prune_roles import with_prune_roles
 from policy.rbac.root_binding import cluster_roles, with_root_binding
 from policy.tenancy import terminating
 
+TENANT_CAN_USE = "a tenant can use these permissions: check that it may have them before you apply the output"
+
 _SHIPPED = {
     Family.NATIVE: "distributor",
     Family.V1: "copyhold-templates",
@@ -164,7 +166,7 @@ class _Builder:
         outline = replace(outline, groups=tuple(groups), scope=self.scope.resolved(identity), bind_roles=bind_roles(subject))
         await self._add_roles(subject, role_name(subject), outline, identity)
         if subject.namespace and instance is None:
-            self._warn(subject, "a tenant can use these permissions: check that it may have them before you apply the output")
+            self._warn(subject, TENANT_CAN_USE)
         return outline
 
     async def _with_copied_bindings(self, subject: Parent, group: Group) -> Group:

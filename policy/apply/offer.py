@@ -164,7 +164,7 @@ def repeated(offer: Offer, template: Parent | None, binder: Parent | None, *, re
     """The offer for the objects that exist. Unless it `replaces` the earlier one, it can only add namespaces. Raises Invalid."""
     for live in filter(None, (template, binder)):
         if not is_part_of(live, offer.name):
-            raise Invalid(Reason.INVALID, f"{live} exists, and is not from `permit offer`: choose another name with --name")
+            raise Invalid(Reason.INVALID, f"{live} exists, and is not from `permit offer`: use another --name for the offer")
     if template is None or replaces:
         return offer
 

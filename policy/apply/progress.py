@@ -30,6 +30,7 @@ class Outcome(NamedTuple):
     state: State
     message: str = ""
     needs_confirmation: bool = False
+    needs_tenant: bool = False
 
 
 CORDONED = Outcome(State.NEEDS_USER, "it is cordoned, so nothing is applied or pruned: set spec.cordoned: false")
@@ -66,7 +67,7 @@ def outcome_of(parent: Parent) -> Outcome:
     is_tolerated = has_rollout and progress.phase is Phase.PROGRESSING and reason in (Reason.FAILED, Reason.UNHEALTHY)
     if ready["status"] == "Unknown" or is_tolerated or reason in (Reason.UNAVAILABLE, Reason.DELETING, Reason.PROGRESSING):
         return Outcome(State.WORKING, message)
-    return Outcome(State.FAILED, message)
+    return Outcome(State.FAILED, message, needs_tenant=reason == Reason.NO_TENANT)
 
 
 class Request(NamedTuple):

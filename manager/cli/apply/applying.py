@@ -1,16 +1,16 @@
 """The steps of `copyhold apply`: plan, ask, write, follow, and narrow the roles."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import KEPT
-from manager.apply.change import Change, check_change, plan_change, write_change
+from manager.apply.change import Change, check_change, only_widens, plan_change, write_change
 from manager.apply.following import reconcile
 from manager.apply.roles import final_roles, narrow, needed_roles, wanted_roles
-from manager.apply.session import Session
+from manager.apply.session import Forecast, Session
 from manager.cli.apply.inputs import in_namespaces, opened, read_files, repeatable
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome, warn
@@ -33,9 +33,17 @@ async def apply_files(paths: tuple[str, ...], options: Options) -> int:
 
 
 async def apply_objects(
-    session: Session, found: Sequence[Found], options: Options, *, may_repeat: bool = True, warnings: Sequence[str] = ()
+    session: Session,
+    found: Sequence[Found],
+    options: Options,
+    *,
+    review: Callable[[Forecast], Iterable[str]] = lambda _planned: (),
+    accepted: Change | None = None,
 ) -> int:
-    """Apply these objects, and return the exit code. The `warnings` precede the question."""
+    """Apply these objects, and return the exit code. The warnings of `review` precede the question.
+
+    `accepted` is the first plan of this run, if this is the second one.
+    """
     with Progress() as progress:
         progress("planning")
         scope = None if options.skip_rbac else RoleScope(options.scope)
@@ -45,10 +53,15 @@ async def apply_objects(
             planner = session.planner_for(change.parents, Folder(found))
             final = await final_roles(planner, change.parents, RoleScope(options.scope), change.forecast)
     _show_change(change, final, verbose=options.verbose)
-    warn([*retention_warnings(change.parents, session.planner.permit_keep_for), *warnings])
+    warn([*retention_warnings(change.parents, session.planner.permit_keep_for), *review(change.forecast)])
+    if accepted is None and change.roles.wanted:
+        for parent in (report.parent for report in change.forecast.unknown if report.parent.namespace):
+            users = f"every user who can run Pods in namespace {parent.namespace} can use them"
+            say(f"copyhold: note: {parent} also gets its permissions in the other namespaces of its Tenant, and {users}")
     if options.dry_run:
         return 0
-    if not ask(f"Apply this to {session.server}?", yes=options.yes):
+    is_covered = accepted is not None and only_widens(accepted, change)
+    if not ask(f"Apply this to {session.server}?", yes=options.yes or is_covered):
         return 1
 
     await check_change(session, change, replans=not options.yes)
@@ -60,9 +73,9 @@ async def apply_objects(
     failed = (parent for parent, outcome in zip(parents, outcomes, strict=True) if outcome.state is State.FAILED)
     lacking = [parent for parent in failed if await _lacks_roles(session, change, parent, options)]
     for parent in lacking:
-        if may_repeat and parent.kind is TENANT_RESOURCE:  # a tenant learns its other namespaces only from the status
+        if accepted is None and parent.kind is TENANT_RESOURCE:  # a tenant learns its other namespaces only from the status
             say(f"copyhold: {parent} needs further permissions, which its status has revealed: a second plan follows")
-            return await apply_objects(session, found, options, may_repeat=False)
+            return await apply_objects(session, found, options, review=review, accepted=change)
 
     code = exit_code(outcomes, State.READY)
     for parent, outcome in zip(parents, outcomes, strict=True):
@@ -112,6 +125,9 @@ def _show_change(change: Change, final: Objects, *, verbose: bool) -> None:
 
 def _advise(session: Session, change: Change, parent: Parent, outcome: Outcome, *, lacks_roles: bool) -> None:
     """Name the next step for a parent that is not Ready."""
+    if outcome.needs_tenant:
+        say(f"copyhold: ask an administrator to add namespace {parent.namespace} to a Tenant, and run this command again")
+        return
     if lacks_roles:
         say(f"copyhold: {parent} needs further permissions, which its status has revealed: run this command again to grant them")
     else:

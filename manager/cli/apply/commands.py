@@ -48,9 +48,10 @@ def apply(paths: tuple[str, ...], **given: Any) -> int:
 @click.command()
 @click.argument("names", nargs=-1, metavar="[KIND/NAME ...]")
 @files_option
+@click.option("--keep", is_flag=True, help="Keep all targets with their content, and unlock them.")
 @shared_options
 @failing_plainly
-def delete(names: tuple[str, ...], paths: tuple[str, ...], **given: Any) -> int:
+def delete(names: tuple[str, ...], paths: tuple[str, ...], keep: bool, **given: Any) -> int:
     """Delete parents or permit templates, and then their generated roles.
 
     A parent is a resource that manages other objects, such as a GlobalTenantResource. The command shows which objects and data
@@ -60,7 +61,7 @@ def delete(names: tuple[str, ...], paths: tuple[str, ...], **given: Any) -> int:
     \b
     Examples:
       copyhold delete gtr/baseline
-      copyhold delete tr/settings -n shop
+      copyhold delete tr/settings -n shop --keep
       copyhold delete -f parent.yaml --dry-run
 
     \b
@@ -74,7 +75,7 @@ def delete(names: tuple[str, ...], paths: tuple[str, ...], **given: Any) -> int:
 
     if bool(names) == bool(paths):
         raise click.UsageError("name either a parent, as in `copyhold delete gtr/baseline`, or a file with -f")
-    return in_loop(delete_parents(names, paths, Options(**given)))
+    return in_loop(delete_parents(names, paths, Options(**given), keeps=keep))
 
 
 @click.command()
@@ -109,7 +110,12 @@ def reconcile(name: str, **given: Any) -> int:
 
 
 @click.command()
-@click.argument("source", metavar="KIND/NAME")
+@click.argument("source", metavar="KIND[/NAME]")
+@click.option(
+    "--from-selector",
+    metavar="SELECTOR",
+    help="Copy all objects of KIND with these labels, such as share=all. The copies of one that loses its label are deleted.",
+)
 @click.option(
     "--to",
     "patterns",
@@ -119,6 +125,14 @@ def reconcile(name: str, **given: Any) -> int:
     help="Copy to these namespaces. A * matches any text. Can be repeated.",
 )
 @click.option("--to-all", is_flag=True, help="Copy to all namespaces, except kube-* and Copyhold's own.")
+@click.option(
+    "--except",
+    "excluded",
+    multiple=True,
+    callback=split_commas,
+    metavar="NAMESPACE,...",
+    help="Exclude these namespaces, and delete their copies. A * matches any text. Later runs keep the exclusions.",
+)
 @click.option(
     "-l",
     "--selector",
@@ -137,6 +151,9 @@ def reconcile(name: str, **given: Any) -> int:
     metavar="NAMESPACE/NAME",
     help="The ServiceAccount that writes the copies. Default: a new one in copyhold-accounts.",
 )
+@click.option(
+    "--take-over", is_flag=True, help="Overwrite and manage existing objects with the name of a copy, such as those of Reflector."
+)
 @click.option("--replace", is_flag=True, help="Replace the options of an earlier run, and delete the copies that they leave out.")
 @click.option("--export", is_flag=True, help="Print the manifests for Git, and write nothing. They do not contain the source.")
 @scope_option
@@ -144,13 +161,16 @@ def reconcile(name: str, **given: Any) -> int:
 @failing_plainly
 def copy(
     source: str,
+    from_selector: str | None,
     patterns: tuple[str, ...],
     to_all: bool,
+    excluded: tuple[str, ...],
     selector: str | None,
     copy_name: str,
     keys: tuple[str, ...],
     name: str,
     service_account: Identity | None,
+    take_over: bool,
     replace: bool,
     export: bool,
     **given: Any,
@@ -163,7 +183,9 @@ def copy(
     \b
     Examples:
       copyhold copy secret/registry -n platform --to-all
-      copyhold copy secret/registry -n platform --to 'team-*'
+      copyhold copy secret/registry -n platform --to 'team-*' --except team-x
+      copyhold copy secret/tls -n platform --to-all --take-over
+      copyhold copy secret -n platform --from-selector share=all --to-all
       copyhold copy secret/tls -n platform -l stage=prod --as ca --keys ca.crt
       copyhold copy configmap/proxy -n platform --to-all --export > proxy.yaml
 
@@ -174,12 +196,23 @@ def copy(
       2  wrong usage
       3  the deletion of copies waits for its confirmation
     """
-    from manager.cli.apply.copying import copy_object, namespace_selector, source_ref
+    from manager.cli.apply.copying import (
+        NO_NAMESPACES,
+        check_patterns,
+        copy_object,
+        namespace_selector,
+        source_ref,
+        source_selector,
+    )
     from manager.cli.apply.inputs import opened
     from policy.apply.copy_parent import CopyRequest
 
-    if to_all == (bool(patterns) or selector is not None):
-        raise click.UsageError("choose the namespaces either with --to-all, or with --to and --selector")
+    has_choice = bool(patterns) or selector is not None
+    only_excludes = bool(excluded) and not (to_all or has_choice or replace)
+    if to_all == has_choice and not only_excludes:
+        raise click.UsageError(NO_NAMESPACES)
+    check_patterns(patterns, excluded)
+    sources = source_selector(source, from_selector, copy_name)
     if name and (len(name) > 253 or not re.fullmatch(r"[a-z0-9]+((-+|\.)[a-z0-9]+)*", name)):
         raise click.UsageError("--name is no valid name: use up to 253 lowercase letters, digits, dashes and dots")
     options = Options(**given)
@@ -187,8 +220,8 @@ def copy(
 
     async def work() -> int:
         async with opened(options) as session:
-            ref = await source_ref(session, source, options)
-            request = CopyRequest(ref, patterns, labels, copy_name, keys, name, service_account)
-            return await copy_object(session, request, options, replaces=replace, exports=export)
+            ref = await source_ref(session, source, options, is_kind=sources is not None)
+            request = CopyRequest(ref, patterns, labels, copy_name, keys, name, service_account, excluded, sources, take_over)
+            return await copy_object(session, request, options, replaces=replace, only_excludes=only_excludes, exports=export)
 
     return in_loop(work())

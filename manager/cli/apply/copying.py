@@ -1,25 +1,53 @@
 """The steps of `copyhold copy`: check the source, build the parent, and apply or print it."""
 
+from collections.abc import Iterator
+
 import click
 
 from apis.copyhold.globaltenantresource import KIND
 from apis.kind import Parent
-from apis.meta import Ref
+from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.selector import Selector
-from manager.apply.session import Session
+from manager.apply.session import Forecast, Session
 from manager.cli.apply.applying import apply_objects
 from manager.cli.apply.exporting import as_files, export
 from manager.cli.apply.inputs import namespace_of
 from manager.cli.apply.options import Options
+from manager.cli.apply.output import warn
 from manager.cli.common import say
 from manager.dryrun.folder import selector_of
-from manager.dryrun.object_names import named_object
+from manager.dryrun.object_names import named_kinds, named_object
 from manager.dryrun.user_reads import Unreadable
 from policy.account import resolve_account
-from policy.apply.copy_parent import CopyRequest, copy_parent, repeated
+from policy.apply.copy_parent import CopyRequest, copy_parent, is_pattern, ordered, repeated
 from policy.apply.progress import argument
+from policy.plan.decide import Verb
+from policy.plan.messages.failures import some
+from policy.plan.messages.remedies import TAKE
+
+NO_NAMESPACES = "choose the namespaces either with --to-all, or with --to and --selector"
+
+
+def check_patterns(patterns: tuple[str, ...], excluded: tuple[str, ...]) -> None:
+    """Refuse the values of --to and --except that can match no namespace."""
+    for flag, values in (("--to", patterns), ("--except", excluded)):
+        if wrong := [value for value in values if not is_pattern(value)]:
+            remedy = "write names or wildcards; to leave namespaces out, use --except, as in --to 'team-*' --except team-x"
+            raise click.UsageError(f"{flag}: {wrong[0]!r} is no namespace or pattern: {remedy}")
+
+
+def source_selector(source: str, text: str | None, copy_name: str) -> Selector | None:
+    """The value of --from-selector. An empty one must not select all objects of the kind."""
+    if text is None:
+        return None
+    selector = selector_of(text)
+    if not selector.requirements:
+        raise click.UsageError("--from-selector is empty: write a label such as share=all")
+    if "/" in source or copy_name:
+        raise click.UsageError("--from-selector chooses several sources: write only their kind, such as secret, and omit --as")
+    return ordered(selector)
 
 
 def namespace_selector(text: str, instead: str = "--to-all") -> Selector:
@@ -30,8 +58,15 @@ def namespace_selector(text: str, instead: str = "--to-all") -> Selector:
     return selector
 
 
-async def source_ref(session: Session, text: str, options: Options) -> Ref:
-    """The existing object that the argument names. Raises Invalid."""
+async def source_ref(session: Session, text: str, options: Options, *, is_kind: bool) -> Ref:
+    """The existing object that the argument names, or a kind in a namespace. Raises Invalid."""
+    if is_kind:
+        kind, *others = await named_kinds(session.planner.reader, text)
+        if others:
+            raise Invalid(Reason.INVALID, f"{text}: several API groups have this kind: write KIND.GROUP")
+        if not kind.namespaced:
+            raise Invalid(Reason.CLUSTER_SCOPED, f"{kind.kind} is cluster-scoped: name a namespaced kind, such as secret")
+        return Ref(kind.group, kind.version, kind.kind, namespace_of(options), "")
     try:
         key, _ = await named_object(session.planner.reader, text, namespace_of(options))
     except Invalid as problem:
@@ -43,34 +78,68 @@ async def source_ref(session: Session, text: str, options: Options) -> Ref:
     return Ref(key.group, resource.version, key.kind, key.namespace, key.name)
 
 
-async def copy_object(session: Session, request: CopyRequest, options: Options, *, replaces: bool, exports: bool) -> int:
+async def copy_object(
+    session: Session, request: CopyRequest, options: Options, *, replaces: bool, only_excludes: bool, exports: bool
+) -> int:
     """Apply or print the parent of a copy, and return the exit code."""
     parent = Parent(KIND, copy_parent(request))
     parent.intent()  # reports an invalid option
-    await _check_keys(session, request)
+    sources = await _read_sources(session, request)
+    _check_keys(request, sources)
     try:
         live = await session.read(parent)
     except Unreadable as problem:
-        remedy = "to copy within your Tenant, write a TenantResource and run `copyhold apply`"
+        remedy = "ask an administrator to run it; to copy within your Tenant, write a TenantResource and run `copyhold apply`"
         raise problem.reworded(f"{problem.denied}, the kind that this command writes: {remedy}") from None
     if live is not None:
-        parent = Parent(KIND, copy_parent(repeated(request, live, replaces=replaces)))
+        parent = Parent(KIND, copy_parent(repeated(request, live, replaces=replaces, only_excludes=only_excludes)))
+    elif only_excludes:
+        raise click.UsageError(NO_NAMESPACES)
     resolve_account(parent.intent().identity, "", session.planner.accounts, "--service-account")
 
+    if not sources:
+        warn([f"{request.sources} gets copies, but there is none now: check the label and -n"])
     if exports:
         await export(session, [parent], options)
         return 0
-    code = await apply_objects(session, as_files([parent]), options)
+    code = await apply_objects(session, as_files([parent]), options, review=lambda planned: _existing(parent, planned))
     if code == 0 and not options.dry_run:
-        say(f"The copies follow {request.source}. To delete them, run `copyhold delete {argument(parent)}`")
+        if request.takes_over:
+            remedy = "to end that, run the command again without --take-over"
+            say(f"copyhold: note: objects that get the name of a copy later are overwritten too: {remedy}")
+        if request.source_selector is not None:
+            say("copyhold: note: if a source is deleted or loses its label, its copies are deleted")
+        say(f"The copies follow {request.sources}. To delete them, run `copyhold delete {argument(parent)}`")
     return code
 
 
-async def _check_keys(session: Session, request: CopyRequest) -> None:
-    if not request.keys:
-        return
-    ref = request.source
-    source = await session.cluster.get(await session.cluster.resource(ref.api_version, ref.kind), ref.namespace, ref.name) or {}
-    if missing := sorted(set(request.keys).difference(source.get("data") or (), source.get("binaryData") or ())):
-        remedy = f"correct --keys; `kubectl describe {ref.kind.lower()} {ref.name} -n {ref.namespace}` lists the keys"
-        raise Blocked(Reason.SOURCE_MISSING, f"{ref} has no key {', '.join(missing)}: {remedy}")
+def _existing(parent: Parent, planned: Forecast) -> Iterator[str]:
+    """The warnings about the existing objects that have the name of a copy."""
+    targets = [each.outcome for report in planned.reports if report.parent.ref.key == parent.ref.key for each in report.targets]
+    if unmanaged := [str(each.decision.key) for each in targets if each.verb == Verb.CONFLICT and TAKE in each.message]:
+        remedy = "add --take-over to overwrite such objects, or leave their namespaces out with --except"
+        yield f"no copy replaces the unmanaged {some(unmanaged)}: {remedy}"
+    taken = [each for each in targets if each.succeeds and each.reason == Reason.TAKE_OVER]
+    for target in taken:
+        if paths := [change.path for change in target.preview.changes if not change.path.startswith(".metadata")]:
+            yield f"{target.decision.key} differs from its source, and loses its own values of {some(paths)}"
+    if taken:
+        yield "stop the tool that has written these objects first: it could still try to overwrite or delete them"
+
+
+async def _read_sources(session: Session, request: CopyRequest) -> list[Manifest]:
+    ref, reader = request.source, session.planner.reader
+    resource = await session.cluster.resource(ref.api_version, ref.kind)
+    if request.source_selector is not None:
+        return list((await reader.list(resource, ref.namespace, labels=str(request.source_selector))).items)
+    return [await session.cluster.get(resource, ref.namespace, ref.name) or {}]
+
+
+def _check_keys(request: CopyRequest, sources: list[Manifest]) -> None:
+    """Each key must be in one of the sources."""
+    present = {key for source in sources for field in ("data", "binaryData") for key in source.get(field) or ()}
+    if sources and (missing := sorted(set(request.keys) - present)):
+        ref = request.source
+        which = ref.name or f"-l '{request.source_selector}'"
+        remedy = f"correct --keys; `kubectl describe {ref.kind.lower()} {which} -n {ref.namespace}` lists the keys"
+        raise Blocked(Reason.SOURCE_MISSING, f"{request.sources} has no key {', '.join(missing)}: {remedy}")

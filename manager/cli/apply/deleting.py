@@ -5,7 +5,15 @@ from apis.problems import Gone
 from manager.apply.change import parents_in
 from manager.apply.following import follow
 from manager.apply.offers import with_binders
-from manager.apply.removal import Removal, check_removal, delete_accounts, delete_parent, end_with_parent, plan_removal
+from manager.apply.removal import (
+    Removal,
+    check_removal,
+    delete_accounts,
+    delete_parent,
+    end_with_parent,
+    orphan_parent,
+    plan_removal,
+)
 from manager.apply.roles import delete_roles
 from manager.apply.session import Session
 from manager.cli.apply.inputs import named_parent, opened, read_files, repeatable
@@ -17,30 +25,40 @@ from manager.kube.resources import SERVICE_ACCOUNTS
 from policy.apply.grants import Objects, belongs_to, grants_of, is_generated
 from policy.apply.progress import State
 from policy.plan.messages.failures import counted, some
+from policy.rbac.permissions import BINDINGS
 
 
-async def delete_parents(names: tuple[str, ...], paths: tuple[str, ...], options: Options) -> int:
-    """Delete the named parents or those of the files, and return the exit code."""
+async def delete_parents(names: tuple[str, ...], paths: tuple[str, ...], options: Options, *, keeps: bool) -> int:
+    """Delete the named parents or those of the files, and return the exit code. With `keeps`, their targets stay."""
     in_files = parents_in(read_files(paths, options)) if paths else []
     async with opened(options) as session:
         named = in_files or [await named_parent(session, name, options) for name in dict.fromkeys(names)]
         named = await with_binders(session, named)
         with Progress() as progress:
             progress("planning")
-            removal = await plan_removal(session, named, skip_rbac=options.skip_rbac, force=options.force)
+            removal = await plan_removal(session, named, skip_rbac=options.skip_rbac, force=options.force, keeps=keeps)
         _report_missing(named, removal)
         show(forecast_lines(removal.forecast, verbose=options.verbose))
         deleted = [*(parent.ref.key for parent in removal.parents), *removal.accounts]
         show(object_lines([("delete", key) for key in deleted], "delete", len(removal.roles.own)))
         show(grant_lines("revoke", grants_of(removal.roles.own), verbose=options.verbose))
         warn(removal.roles.warnings)
+        if keeps:
+            _show_kept(removal)
         if options.dry_run:
             return 0
         if not ask(f"Delete this from {session.server}?", yes=options.yes):
             return 1
         await check_removal(session, named, removal, replans=not options.yes)
         with repeatable():
-            return await _delete(session, named, removal, options)
+            return await _delete(session, named, removal, options, keeps=keeps)
+
+
+def _show_kept(removal: Removal) -> None:
+    say("copyhold: note: no target is deleted: each keeps its content, is unlocked, and is no longer updated")
+    keys = (target.decision.key for report in removal.forecast.reports if report.parent.deleting for target in report.targets)
+    if bindings := sorted(str(key) for key in keys if key[:2] in BINDINGS):
+        warn([f"the access that {some(bindings)} grants stays, until a user deletes the binding"])
 
 
 def _report_missing(named: list[Parent], removal: Removal) -> None:
@@ -52,10 +70,10 @@ def _report_missing(named: list[Parent], removal: Removal) -> None:
             say(f"copyhold: note: {parent} does not exist")
 
 
-async def _delete(session: Session, named: list[Parent], removal: Removal, options: Options) -> int:
+async def _delete(session: Session, named: list[Parent], removal: Removal, options: Options, *, keeps: bool) -> int:
     is_left_to_controller = await end_with_parent(session, removal.roles.own)
     for parent in removal.parents:
-        await delete_parent(session, parent)
+        await (orphan_parent if keeps else delete_parent)(session, parent)
     outcomes = await follow(session, removal.parents, options.timeout, show_outcome)
     for parent, outcome in zip(removal.parents, outcomes, strict=True):
         show_outcome(parent, outcome)

@@ -50,7 +50,7 @@ async def offer_role(session: Session, offer: Offer, options: Options, *, replac
         return 0
 
     show(_summary(offer))
-    code = await apply_objects(session, as_files(parents), options, warnings=warnings)
+    code = await apply_objects(session, as_files(parents), options, review=lambda _planned: warnings)
     if code == 0 and not options.dry_run:
         namespace = min(offer.namespaces, default="NAMESPACE")
         say(f"To withdraw the offer, run `copyhold delete grpt/{offer.name}`. A requester runs:")

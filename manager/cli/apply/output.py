@@ -36,7 +36,8 @@ def forecast_lines(forecast: Forecast, *, verbose: bool = False) -> Iterator[Pla
         yield from text.lines(forecast.reports, forecast.omissions, verbose=verbose)
     for report in forecast.unknown:
         yield PlanLine(str(report.parent), "bold")
-        yield row("warning", f"the plan cannot show which targets are created or deleted: {report.problem}", "yellow")
+        cause = "the Tenant's namespaces are unknown to you" if report.parent.namespace else report.problem
+        yield row("note", f"the plan cannot show which targets are created or deleted: {cause}", "yellow")
         for key in sorted(report.data):
             yield row("warning", f"{key} is deleted with its data if it is no longer rendered", "red")
     if forecast.reports or forecast.unknown:

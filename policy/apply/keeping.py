@@ -1,0 +1,39 @@
+"""Decides whether `copyhold delete --keep` can keep the targets of a parent, and prepares the parent for it."""
+
+from apis.intent import Deletion
+from apis.kind import Parent
+from apis.meta import Manifest
+from apis.problems import Blocked, Invalid
+from apis.reasons import Reason
+from policy.apply.field_managers import deploying_tool
+from policy.apply.offer import OFFER
+from policy.plan.deletion import lacks_finalizer, orphans_all
+
+
+def check_keepable(parent: Parent, *, force: bool) -> None:
+    """Raise a Problem if a target could be deleted, or stay locked."""
+    if not parent.traits.has_groups or parent.kind.lower is None or OFFER in parent.annotations:
+        fault = "--keep is only for a TenantResource or GlobalTenantResource that is no part of an offer"
+        raise Invalid(Reason.INVALID, f"{parent}: {fault}: omit the flag, and check in the plan what is deleted")
+    if parent.deleting:
+        if orphans_all(parent) or keeping_spec(parent).get("resources") == parent.object["spec"].get("resources"):
+            return  # as after an earlier run
+        remedy = "to keep the remaining ones, set policy.deletion: Orphan in each of its groups now"
+        raise Blocked(Reason.TERMINATING, f"{parent} is already being deleted with its targets: {remedy}")
+    if lacks_finalizer(parent):
+        fault = f"{parent} has lost its finalizer, so its targets would stay locked"
+        raise Blocked(Reason.WAITING, f"{fault}: run this command again when the controller has restored it")
+    if not force and (tool := deploying_tool(parent.object)):
+        remedy = "set policy.deletion: Orphan in each group in its source, and remove the parent there only after that is applied"
+        raise Blocked(Reason.FOREIGN, f"{parent} is managed by {tool}, which would create it again: {remedy}")
+
+
+def keeping_spec(parent: Parent) -> Manifest:
+    """The spec for the deletion. The cordon keeps this edit from starting or continuing a rollout.
+
+    `--cascade=orphan` alone is not enough: a second deletion cancels it, and it needs an admission policy.
+    """
+    spec: Manifest = parent.object["spec"]
+    groups = spec.get("resources") or ()
+    orphaning = [group | {"policy": (group.get("policy") or {}) | {"deletion": Deletion.ORPHAN.value}} for group in groups]
+    return spec | {"cordoned": True} | ({"resources": orphaning} if orphaning else {})
