@@ -4,12 +4,16 @@ Only a ClusterRoleBinding says which namespace that is. A default name would not
 a tenant could create a namespace with that name.
 """
 
+from collections.abc import Mapping
+from typing import Any
+
 from apis.meta import RBAC, Manifest
-from apis.problems import Gone, Invalid
+from apis.problems import Forbidden, Gone, Invalid
 from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import CONFIG_MAPS, LEASES, RBAC_RESOURCES
+from policy.account import Accounts
 from policy.election.leases import SHARD_LEASES
-from policy.published_settings import PublishedSettings, parse
+from policy.published_settings import PublishedSettings, combine, parse
 
 NAME = "copyhold-settings"
 """The name of the ConfigMap, and of the roles and bindings that let users find and read it."""
@@ -39,6 +43,16 @@ def controller_namespace(binding: Manifest) -> str:
 async def read_settings(reader: ClusterReader, namespace: str) -> list[PublishedSettings]:
     """The settings of each controller. Raises Gone, Invalid and API errors."""
     return list((await read_entries(reader, namespace)).values())
+
+
+async def known_settings(reader: ClusterReader) -> tuple[str, Mapping[str, Any]]:
+    """The controller's namespace, and its settings by name. Where they are unknown: the default namespace, and no settings."""
+    namespace = Accounts().manager_namespace
+    try:
+        namespace = controller_namespace(await read_binding(reader))
+        return namespace, combine(await read_settings(reader, namespace)).values
+    except (Forbidden, Gone, Invalid):
+        return namespace, {}
 
 
 async def read_entries(reader: ClusterReader, namespace: str) -> dict[str, PublishedSettings]:

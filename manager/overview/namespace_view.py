@@ -6,18 +6,16 @@ from dataclasses import replace
 from apis.copyhold.tenant import KIND as TENANT
 from apis.kind import Parent
 from apis.meta import Manifest
-from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem
+from apis.problems import Blocked, Forbidden, Gone, Problem
 from apis.record import Record
 from apis.values import value_class
 from manager.kube.interfaces import Cluster, ClusterReader
-from manager.kube.published_settings import controller_namespace, read_binding, read_settings
+from manager.kube.published_settings import known_settings
 from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
 from manager.reconcile.storage.inventory import Inventory
-from policy.account import Accounts
 from policy.findings.coverage import Coverage, coverage, coverages, in_order
 from policy.findings.places import namespaces_of
 from policy.platforms import NO_PRESET
-from policy.published_settings import combine
 from policy.tenancy import Tenancy, TenantSource, reserved_namespaces
 from policy.tenancy_index import TenancyIndex, tenant_selector
 
@@ -67,13 +65,8 @@ async def read_namespace(reader: ClusterReader, name: str) -> NamespaceView:
     if not any(each["metadata"]["name"] == name for each in namespaces):
         return NamespaceView(name, Tenancy({}, {}), gap=f"namespace {name} does not exist")
 
-    home, settings, note = Accounts().manager_namespace, {}, ""
-    try:
-        home = controller_namespace(await read_binding(reader))
-        settings = dict(combine(await read_settings(reader, home)).values)
-    except (Forbidden, Gone, Invalid):
-        note = "the controller's settings are unknown, so the defaults of --tenants and --platform are assumed"
-
+    home, settings = await known_settings(reader)
+    note = "" if settings else "the controller's settings are unknown, so the defaults of --tenants and --platform are assumed"
     source = settings.get("tenants", TenantSource.COPYHOLD)
     tenants, unknown = await _tenants(reader, source)
     index = TenancyIndex(source, settings.get("platform", NO_PRESET).reserved_namespaces)

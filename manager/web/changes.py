@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from apis.kind import Parent
 from apis.meta import Key, Manifest
-from apis.problems import Forbidden, Gone, ImpersonationDenied, Invalid, Problem
+from apis.problems import Forbidden, ImpersonationDenied, Invalid, Problem
 from manager.common.plan_memory import PlanMemory
 from manager.dryrun.layer import Layer
 from manager.dryrun.preview import Preview, preview_of
@@ -19,7 +19,7 @@ from manager.dryrun.user_reads import UserReads
 from manager.inspect.plan import Planner, plan
 from manager.inspect.plan_report import Omission, PlannedTarget, PlanReport
 from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
-from manager.kube.published_settings import controller_namespace, read_binding, read_settings
+from manager.kube.published_settings import known_settings
 from manager.reconcile.applying.ssa import resource_for
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
@@ -31,7 +31,6 @@ from policy.account import Accounts
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.writing.target_limit import MAX_TENANT_TARGETS
 from policy.platforms import NO_PRESET
-from policy.published_settings import combine
 from policy.rollout.progress import Phase, Progress
 from policy.tenancy import TenantSource
 
@@ -99,11 +98,7 @@ async def _read(viewer: Viewer, parent: Parent, turn: asyncio.Lock) -> Changes:
 
 async def _plan(viewer: Viewer, parent: Parent, omit: Callable[[Omission], None]) -> PlanReport:
     cluster = viewer.cluster
-    try:
-        namespace = controller_namespace(await read_binding(cluster))
-        settings = combine(await read_settings(cluster, namespace)).values
-    except (Forbidden, Gone, Invalid):  # as in `copyhold plan`, the defaults apply
-        namespace, settings = Accounts().manager_namespace, {}
+    namespace, settings = await known_settings(cluster)
     reader = UserReads(_WithoutImpersonation(cluster))
     renderer = Renderer(limits=WorkerLimits(template_steps=settings.get("max_template_steps", TEMPLATE_STEPS)))
     planner = Planner(
