@@ -1,6 +1,6 @@
 """The steps of `copyhold apply`: plan, ask, write, follow, and narrow the roles."""
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 
 from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from apis.kind import Parent
@@ -24,6 +24,8 @@ from policy.apply.progress import Outcome, State
 from policy.permits.retention import retention_warnings
 from policy.rbac.needs import RoleScope
 
+Review = Callable[[Forecast], Iterable[str]]
+
 
 async def apply_files(paths: tuple[str, ...], options: Options) -> int:
     """Apply the objects of these files, and return the exit code."""
@@ -37,12 +39,13 @@ async def apply_objects(
     found: Sequence[Found],
     options: Options,
     *,
-    review: Callable[[Forecast], Iterable[str]] = lambda _planned: (),
+    review: Review = lambda _planned: (),
     accepted: Change | None = None,
+    finish: Callable[[], Awaitable[None]] | None = None,
 ) -> int:
     """Apply these objects, and return the exit code. The warnings of `review` precede the question.
 
-    `accepted` is the first plan of this run, if this is the second one.
+    `accepted` is the first plan of this run, if this is the second one. `finish` follows the writes, even if they fail.
     """
     with Progress() as progress:
         progress("planning")
@@ -65,6 +68,16 @@ async def apply_objects(
         return 1
 
     await check_change(session, change, replans=not options.yes)
+    try:
+        return await _write(session, found, options, change, review, is_second=accepted is not None)
+    finally:
+        if finish is not None:
+            await finish()
+
+
+async def _write(
+    session: Session, found: Sequence[Found], options: Options, change: Change, review: Review, *, is_second: bool
+) -> int:
     with repeatable():
         unwritten: list[str] = []
         parents = await write_change(session, change, unwritten)
@@ -73,7 +86,7 @@ async def apply_objects(
     failed = (parent for parent, outcome in zip(parents, outcomes, strict=True) if outcome.state is State.FAILED)
     lacking = [parent for parent in failed if await _lacks_roles(session, change, parent, options)]
     for parent in lacking:
-        if accepted is None and parent.kind is TENANT_RESOURCE:  # a tenant learns its other namespaces only from the status
+        if not is_second and parent.kind is TENANT_RESOURCE:  # a tenant learns its other namespaces only from the status
             say(f"copyhold: {parent} needs further permissions, which its status has revealed: a second plan follows")
             return await apply_objects(session, found, options, review=review, accepted=change)
 

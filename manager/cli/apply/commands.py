@@ -152,7 +152,9 @@ def reconcile(name: str, **given: Any) -> int:
     help="The ServiceAccount that writes the copies. Default: a new one in copyhold-accounts.",
 )
 @click.option(
-    "--take-over", is_flag=True, help="Overwrite and manage existing objects with the name of a copy, such as those of Reflector."
+    "--take-over",
+    is_flag=True,
+    help="Overwrite and manage the objects that now have the name of a copy, such as those of Reflector.",
 )
 @click.option("--replace", is_flag=True, help="Replace the options of an earlier run, and delete the copies that they leave out.")
 @click.option("--export", is_flag=True, help="Print the manifests for Git, and write nothing. They do not contain the source.")

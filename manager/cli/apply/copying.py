@@ -1,16 +1,19 @@
 """The steps of `copyhold copy`: check the source, build the parent, and apply or print it."""
 
 from collections.abc import Iterator
+from dataclasses import replace
+from functools import partial
 
 import click
 
 from apis.copyhold.globaltenantresource import KIND
 from apis.kind import Parent
 from apis.meta import Manifest, Ref
-from apis.problems import Blocked, Invalid
+from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.selector import Selector
 from manager.apply.session import Forecast, Session
+from manager.apply.writes import retried
 from manager.cli.apply.applying import apply_objects
 from manager.cli.apply.exporting import as_files, export
 from manager.cli.apply.inputs import namespace_of
@@ -22,12 +25,15 @@ from manager.dryrun.object_names import named_kinds, named_object
 from manager.dryrun.user_reads import Unreadable
 from policy.account import resolve_account
 from policy.apply.copy_parent import CopyRequest, copy_parent, is_pattern, ordered, repeated
+from policy.apply.field_managers import FIELD_MANAGER
 from policy.apply.progress import argument
 from policy.plan.decide import Verb
 from policy.plan.messages.failures import some
 from policy.plan.messages.remedies import TAKE
 
 NO_NAMESPACES = "choose the namespaces either with --to-all, or with --to and --selector"
+
+_STILL_TAKES_OVER = "also overwrites each object that gets the name of a copy later"
 
 
 def check_patterns(patterns: tuple[str, ...], excluded: tuple[str, ...]) -> None:
@@ -92,7 +98,8 @@ async def copy_object(
         remedy = "ask an administrator to run it; to copy within your Tenant, write a TenantResource and run `copyhold apply`"
         raise problem.reworded(f"{problem.denied}, the kind that this command writes: {remedy}") from None
     if live is not None:
-        parent = Parent(KIND, copy_parent(repeated(request, live, replaces=replaces, only_excludes=only_excludes)))
+        request = repeated(request, live, replaces=replaces, only_excludes=only_excludes)
+        parent = Parent(KIND, copy_parent(request))
     elif only_excludes:
         raise click.UsageError(NO_NAMESPACES)
     resolve_account(parent.intent().identity, "", session.planner.accounts, "--service-account")
@@ -100,17 +107,41 @@ async def copy_object(
     if not sources:
         warn([f"{request.sources} gets copies, but there is none now: check the label and -n"])
     if exports:
+        if request.takes_over:
+            warn([f"{parent} {_STILL_TAKES_OVER}: export it again without --take-over once it is Ready"])
         await export(session, [parent], options)
         return 0
-    code = await apply_objects(session, as_files([parent]), options, review=lambda planned: _existing(parent, planned))
+    ending = partial(_end_takeover, session, request) if request.takes_over else None
+    code = await apply_objects(session, as_files([parent]), options, review=partial(_existing, parent), finish=ending)
     if code == 0 and not options.dry_run:
-        if request.takes_over:
-            remedy = "to end that, run the command again without --take-over"
-            say(f"copyhold: note: objects that get the name of a copy later are overwritten too: {remedy}")
         if request.source_selector is not None:
             say("copyhold: note: if a source is deleted or loses its label, its copies are deleted")
         say(f"The copies follow {request.sources}. To delete them, run `copyhold delete {argument(parent)}`")
     return code
+
+
+async def _end_takeover(session: Session, request: CopyRequest) -> None:
+    """Remove the policy again, also after a failure. It would otherwise overwrite later objects, which no plan has shown."""
+    taking, ending = (Parent(KIND, copy_parent(replace(request, takes_over=each))) for each in (True, False))
+
+    async def attempt() -> bool:
+        live = await session.read(taking)
+        if live is None or live.deleting or live.intent().groups != taking.intent().groups:
+            return False  # it was not written, or a colleague has changed it
+        patch = {
+            "metadata": {"resourceVersion": live.resource_version},
+            "spec": {"resources": ending.object["spec"]["resources"]},
+        }
+        resource = await session.cluster.resource(KIND.api_version, KIND.kind)
+        await session.cluster.merge_patch(resource, "", live.name, patch, manager=FIELD_MANAGER)
+        return True
+
+    try:
+        if await retried(attempt):
+            say("The takeover has ended: an object that gets the name of a copy later is not overwritten")
+    except Problem as problem:
+        problem.add_note(f"{taking} {_STILL_TAKES_OVER}: run this command again")
+        raise
 
 
 def _existing(parent: Parent, planned: Forecast) -> Iterator[str]:

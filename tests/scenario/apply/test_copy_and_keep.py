@@ -58,8 +58,7 @@ def test_the_mirrors_of_other_tools_are_taken_over_and_renewed(stage, admin, imp
     assert [space for space in spaces if f"{space}/{name} differs from its source" in output] == spaces[:1]
     assert "hunter" not in output
     assert "aHVudGVy" not in output
-    assert "without --take-over" in output
-    admin.run(copy)
+    assert "The takeover has ended" in output
     renewed = secret(name, stage.home, crt="hunter-2")["data"]
     stage.api.merge_patch(source, {"data": renewed})
     eventually(lambda: all(stage.read(secret(name, space))["data"] == renewed for space in spaces))
@@ -67,6 +66,26 @@ def test_the_mirrors_of_other_tools_are_taken_over_and_renewed(stage, admin, imp
         metadata = stage.read(secret(name, space))["metadata"]
         assert [key for key in (*metadata["labels"], *metadata.get("annotations", ())) if "copyhold" not in key] == []
         assert "ownerReferences" not in metadata
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("has_controller", [True, False])
+def test_a_takeover_spares_an_object_that_its_plan_has_not_shown(stage, admin, has_controller):
+    shop = stage.namespace("shop")
+    own = stage.create(secret("db", shop, password="theirs"))
+    copy = f"copy secret -n {stage.home} --from-selector share={stage.mark} --to {shop} --name {stage.name('shared')} --yes"
+    if has_controller:
+        stage.manager()
+        admin.run(f"{copy} --take-over")
+    else:
+        admin.run(f"{copy} --take-over --timeout 1", code=1)
+        stage.manager()
+    stage.create(secret("db", stage.home, {"labels": {"share": stage.mark}}, password="ours"))
+    stage.becomes(ref(VERSION, "GlobalTenantResource", stage.name("shared")), lambda live: "Foreign" in str(live.get("status")))
+    assert stage.read(own) == own
+    admin.run(f"{copy} --take-over")
+    assert stage.read(own)["data"] == secret("db", shop, password="ours")["data"]
+    assert "nothing to do" in admin.run(f"{copy} --dry-run")
 
 
 def test_an_exclusion_deletes_a_copy_and_lasts(stage, admin):
