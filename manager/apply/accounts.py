@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 
 from apis.copyhold import globalresourcepermittemplate, globaltenantresource, resourcepermit
+from apis.copyhold.permitstatus import Phase
 from apis.kind import Parent
 from apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, Manifest, text_at
 from apis.problems import Blocked, Forbidden
@@ -16,6 +17,7 @@ from manager.kube.permissions import review_status
 from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
 from policy.account import account_field, named_account
 from policy.accounts_namespace import namespace_manifest, refusal
+from policy.plan.messages.failures import some
 
 _WRITES_PARENTS = [
     {"verb": "patch", "group": GROUP, "resource": kind.plural}
@@ -58,13 +60,23 @@ def _runner(template: Parent) -> object:
 
 async def check_unused(session: Session, template: Parent, what: str) -> None:
     """Raise Blocked while a permit has targets, which it deletes with the roles of its template."""
+    permits = []
     for manifest in await objects_of(session.planner_for([template]).reader, resourcepermit.KIND):
         permit = Parent(resourcepermit.KIND, manifest)
         kind, name = (text_at(manifest, "spec", "template", field) for field in ("kind", "name"))
         uses_it = (kind, name) == (template.kind.kind, template.name) and template.namespace in ("", permit.namespace)
         if uses_it and any(not record.gone for record in (await session.records(permit)).values()):
-            remedy = f"wait for its end, or run `copyhold permit expire {permit.name} -n {permit.namespace}`"
-            raise Blocked(Reason.ACTIVE, f"{template}: {permit} still needs {what}: {remedy}")
+            permits.append(permit)
+    if not permits:
+        return
+
+    first, *others = permits
+    argument = f"{first.name} -n {first.namespace}"
+    remedy = f"wait for its end, or run `copyhold permit expire {argument}`"
+    if first.status.get("phase") == Phase.EXPIRED:
+        remedy = f"it has ended, and `copyhold permit show {argument}` says why its targets remain"
+    also = f"; the same applies to {some([f'{each.namespace}/{each.name}' for each in others], 10)}" if others else ""
+    raise Blocked(Reason.ACTIVE, f"{template}: {first} still needs {what}: {remedy}{also}")
 
 
 async def namespace_writes(planner: Planner, accounts: Sequence[Write]) -> list[Write]:

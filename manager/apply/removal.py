@@ -101,7 +101,11 @@ async def _deletable_roles(session: Session, named: Sequence[Parent], existing: 
     for key in (key for key in roles.own if not is_elsewhere(key)):
         await check_verb(session.cluster, "delete", RBAC_RESOURCES[key.kind], key)
     for template in (each for each in named if each.kind.lower is None):
-        await check_unused(session, template, "its roles")
+        try:
+            await check_unused(session, template, "its roles")
+        except Blocked as problem:
+            problem.add_note("to delete the template now and leave its roles to these permits, add --skip-rbac")
+            raise
     return roles
 
 

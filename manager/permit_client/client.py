@@ -22,7 +22,10 @@ PERMIT = resourcepermit.KIND
 TEMPLATES: Mapping[bool, Kind] = {False: resourcepermittemplate.KIND, True: globalresourcepermittemplate.KIND}
 """The kinds of templates; the key says whether they are global."""
 
-ROLE_REMEDY = "to review permits, ask an administrator for the ClusterRole copyhold-permit-reviewer in that namespace"
+ROLE_REMEDY = (
+    "ask a reviewer to do it, or ask an administrator for a ClusterRole in that namespace: "
+    "copyhold-permit-reviewer to review, or copyhold-permit-requester for your own permits"
+)
 
 MAX_NAMESPACES = 50
 """If a user may not list a kind cluster-wide, each namespace is tried instead, up to this number of namespaces."""

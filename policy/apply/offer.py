@@ -100,7 +100,9 @@ def offer_template(offer: Offer) -> Parent:
     }
     if offer.approvers:
         approvals["approvers"] = [_approver(each) for each in sorted(set(offer.approvers))]
-    if offer.automatic:
+    if not offer.requesters:
+        approvals["auto"] = True
+    elif offer.automatic:
         approvals["autoIf"] = _is_among(offer.automatic)
     by_name = Selector((Requirement(NAME_LABEL, "In", tuple(sorted(set(offer.namespaces)))),))
     holder = Subject(SubjectKind.USER, "{{ request.username }}")
@@ -169,10 +171,11 @@ def repeated(offer: Offer, template: Parent | None, binder: Parent | None, *, re
         return offer
 
     earlier = _named_namespaces(template) if offer.namespaces else ()
-    same = offer_template(replace(offer, namespaces=earlier))
-    if (offer.namespaces and not earlier) or TEMPLATE.parse(same.object).spec != TEMPLATE.parse(template.object).spec:
+    same = offer_template(replace(offer, namespaces=earlier or offer.namespaces))
+    wanted, stored = (TEMPLATE.parse(each.object).spec.model_dump(by_alias=True) for each in (same, template))
+    if different := [f"spec.{name}" for name in wanted if wanted[name] != stored[name]]:
         remedy = "add --name to keep both, or add --replace, which withdraws it from the namespaces and people that you leave out"
-        raise Invalid(Reason.INVALID, f"{template} exists with other options: {remedy}")
+        raise Invalid(Reason.INVALID, f"{template} exists with other options ({', '.join(different)}): {remedy}")
     return replace(offer, namespaces=earlier + offer.namespaces)
 
 

@@ -44,6 +44,8 @@ async def offer_role(session: Session, offer: Offer, options: Options, *, replac
     for parent in parents:
         parent.kind.parse(parent.object)  # reports an invalid option
     warnings = _role_warnings(offer, role)
+    if replaces and live[0] is not None:
+        warnings.append("active permits continue, also for the people whom you remove: see `copyhold permit list -A`")
     if exports:
         warn(warnings)
         await export(session, parents, options)
@@ -92,7 +94,7 @@ def _summary(offer: Offer) -> list[PlanLine]:
         PlanLine(f"Offer {offer.name}", "bold"),
         row("role", f"ClusterRole {offer.role} in {places}, for up to {offer.max_duration}", ""),
         *(row(verb, ", ".join(map(str, subjects)), "") for verb, subjects in people.items() if subjects),
-        row("records", f"each request needs a reason, and is kept for {offer.keep_for}", ""),
+        row("records", f"each request needs a reason, and is kept for {offer.keep_for}, unless its namespace is deleted", ""),
         row("note", f"the bindings of {roles} also apply to the other permit templates in these namespaces", "dim"),
         PlanLine(""),
     ]

@@ -83,6 +83,17 @@ def test_an_offer_is_requested_approved_and_deleted(permits, terminal):
     assert stage.read(permit)["status"]["phase"] == "Expired"
 
 
+def test_an_offer_can_be_withdrawn_while_a_permit_is_active(permits, terminal):
+    stage = permits.stage
+    terminal.offer(f"-n {terminal.shop} --auto oncall --yes")
+    terminal.request("carol", "oncall", "--wait")
+    assert "add --skip-rbac" in terminal.run(f"delete grpt/{terminal.name} --yes", 1)
+    terminal.run(f"delete grpt/{terminal.name} --yes --skip-rbac")
+    stage.api.get(terminal.binder).expect(404)
+    terminal.run(f"permit expire {stage.name('p')} -n {terminal.shop}")
+    eventually(lambda: not terminal.may_edit("carol"))
+
+
 def test_an_exported_offer_serves_the_on_call_group_in_a_later_namespace(permits, terminal):
     stage = permits.stage
     terminal.offer(f"-l {stage.mark}=prod --auto oncall --export")
