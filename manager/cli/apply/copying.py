@@ -36,7 +36,7 @@ NO_NAMESPACES = "choose the namespaces either with --to-all, or with --to and --
 _STILL_TAKES_OVER = "also overwrites each object that gets the name of a copy later"
 
 
-def check_patterns(patterns: tuple[str, ...], excluded: tuple[str, ...]) -> None:
+def _check_patterns(patterns: tuple[str, ...], excluded: tuple[str, ...]) -> None:
     """Refuse the values of --to and --except that can match no namespace."""
     for flag, values in (("--to", patterns), ("--except", excluded)):
         if wrong := [value for value in values if not is_pattern(value)]:
@@ -90,6 +90,7 @@ async def copy_object(
     """Apply or print the parent of a copy, and return the exit code."""
     parent = Parent(KIND, copy_parent(request))
     parent.intent()  # reports an invalid option
+    _check_patterns(request.patterns, request.excluded)
     sources = await _read_sources(session, request)
     _check_keys(request, sources)
     try:

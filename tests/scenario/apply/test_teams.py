@@ -102,10 +102,10 @@ def test_a_new_account_in_a_tenants_namespace_needs_force_and_is_listed(stage, a
     assert generated(stage) == []
     admin.run("apply --yes --force", parent)
     admin.run("apply --yes", parent)
-    assert "A tenant can use its ServiceAccount" in admin.status(parent)
+    assert f"ServiceAccount {shop}/quotas is in" in admin.status(parent)
 
     admin.run("apply --yes", parent_of(stage, shop, quota("1"), serviceAccount={"name": stage.name("quotas")}))
-    assert "A tenant can use" not in admin.status(parent)
+    assert f"ServiceAccount {shop}/quotas is in" not in admin.status(parent)
     eventually(
         lambda: (
             not allowed(
