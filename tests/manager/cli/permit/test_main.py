@@ -541,7 +541,8 @@ def test_invalid_keys_are_refused(opened: Open, tmp_path: Path) -> None:
 def test_every_command_documents_its_exit_codes() -> None:
     for name, command in group.commands.items():
         shown = call(name, "--help").stdout
-        assert "4  with --wait: the permit was denied or has expired" in shown, name
+        last = "2  wrong usage" if name == "offer" else "4  with --wait: the permit was denied or has expired"
+        assert last in shown, name
         for option in ("--as ", "--as-group", "--kubeconfig", "--context", "--namespace"):
             assert option in shown, (name, option)
         assert isinstance(command, click.Command)
