@@ -150,7 +150,7 @@ permits:
     resources: [roles, rolebindings, clusterroles, clusterrolebindings]
   # Grants the controller the verb `bind`. Without it, only the permit's ServiceAccount can empty a binding that a finalizer blocks.
   # Also lets the controller end a permit's changes to a Namespace, ResourceQuota, LimitRange or NetworkPolicy itself.
-  # Both allow privilege escalation, so they are never granted if `impersonation` is limited.
+  # If `impersonation` is limited, `bind` is never granted, and a policy confines the rest to targets. That needs Kubernetes 1.30.
   bind: true
   # The built-in roles (view, edit, admin) that include each permit role. With an empty list, you bind the role yourself.
   roles:

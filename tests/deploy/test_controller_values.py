@@ -72,7 +72,6 @@ def test_limited_impersonation_allows_only_the_configured_service_accounts(helm:
     rendered = helm.rendered(values)
     assert granted(rendered, "impersonate", "serviceaccounts") == {f"{HOME}/copyhold", *allowed}
     assert granted(rendered, "bind", "clusterroles") == set()
-    assert granted(rendered, "patch", "namespaces") == set()
 
 
 @pytest.mark.soak
@@ -82,9 +81,14 @@ def test_impersonation_is_not_limited_by_default(helm: Helm) -> None:
 
 @pytest.mark.soak
 @pytest.mark.parametrize(("version", "policy"), [("1.29.4", False), ("1.30.0-gke.1", True)])
-def test_the_policy_for_the_controllers_webhooks_needs_kubernetes_1_30(helm: Helm, version: str, policy: bool) -> None:
-    text = helm.said("template", "copyhold", str(CHART), "--set=impersonation.limited=true", f"--kube-version={version}")
+def test_the_policies_that_confine_the_controller_need_kubernetes_1_30(helm: Helm, version: str, policy: bool) -> None:
+    flags = ("--set=impersonation.limited=true", f"--kube-version={version}", f"--namespace={HOME}")
+    text = helm.said("template", "copyhold", str(CHART), *flags)
     assert ("name: copyhold-controller-webhooks" in text) is policy
+    assert ("name: copyhold-controller-targets" in text) is policy
+    rendered = [each for each in yaml.safe_load_all(text) if each]
+    assert bool(granted(rendered, "patch", "namespaces")) is policy
+    assert bool(granted(rendered, "delete", "networkpolicies")) is policy
 
 
 @pytest.mark.soak

@@ -21,6 +21,8 @@ from tests.support.rbac import allowed
 pytestmark = pytest.mark.soak
 
 NAMESPACE = "copyhold-system"
+VERSION, RBAC = "copyhold.dev/v1alpha1", "rbac.authorization.k8s.io/v1"
+ENFORCE = "pod-security.kubernetes.io/enforce"
 GUIDES = ("copy-secret.md", "baseline.md", "emergency-access.md", "exceptions.md")
 
 
@@ -58,3 +60,48 @@ def test_a_guide_works_with_the_production_values(
         for step in steps:
             if not (isinstance(step, Step) and step.command.startswith(CLUSTER)):
                 terminal.run(step)
+
+
+def test_the_controller_ends_an_exception_without_its_runner_and_changes_no_other_object(production: Access) -> None:
+    controller = f"system:serviceaccount:{NAMESPACE}:copyhold"
+    space, quota = ref("v1", "Namespace", "shop"), ref("v1", "ResourceQuota", "quota", "shop")
+    deny, opening = (ref("networking.k8s.io/v1", "NetworkPolicy", name, "shop") for name in ("deny", "open"))
+    binding = ref(RBAC, "ClusterRoleBinding", "runner") | {
+        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "cluster-admin"},
+        "subjects": [{"kind": "ServiceAccount", "name": "runner", "namespace": "copyhold-accounts"}],
+    }
+
+    def settings(level, pods):
+        return [space | {"metadata": {"name": "shop", "labels": {ENFORCE: level}}}, quota | {"spec": {"hard": {"pods": pods}}}]
+
+    def state():
+        level = api.get(space).body["metadata"]["labels"][ENFORCE]
+        return level, api.get(quota).body["spec"]["hard"]["pods"], api.get(opening).status
+
+    groups = [
+        {"policy": {"creation": "Merge", "force": True}, "targets": settings("privileged", "50")},
+        {"targets": [opening | {"spec": {"podSelector": {}, "ingress": [{}]}}]},
+    ]
+    terms = {"impersonation": {"name": "runner"}, "defaultDuration": "1h", "approvals": {"auto": True}}
+    template = ref(VERSION, "GlobalResourcePermitTemplate", "loose") | {"spec": terms | {"resources": groups}}
+    permit = ref(VERSION, "ResourcePermit", "weekend", "shop")
+    permit["spec"] = {"template": {"kind": template["kind"], "name": "loose"}, "reason": "Load test"}
+    with Api(production.url, production.ca, production.token) as api:
+        runner = ref("v1", "ServiceAccount", "runner", "copyhold-accounts")
+        for each in (*settings("restricted", "10"), deny | {"spec": {"podSelector": {}}}, runner, binding, template):
+            api.apply(each, manager="helm").expect(201)
+        eventually(lambda: api.create(permit).expect(201))
+        eventually(lambda: state() == ("privileged", "50", 200))
+        eventually(lambda: api.get(permit).body["status"]["phase"] == "Active")
+
+        api.delete(binding).expect(200)
+        user = "system:serviceaccount:copyhold-accounts:runner"
+        eventually(lambda: not allowed(api, user, verb="patch", resource="namespaces", name="shop"))
+        api.merge_patch(permit, {"status": {"phase": "Expired"}}, subresource="status").expect(200)
+        eventually(lambda: state() == ("restricted", "10", 404))
+
+        attacker = api.as_user(controller)
+        for each in (space, quota, deny):
+            refusal = attacker.merge_patch(each, {"metadata": {"labels": {"parent.copyhold.dev/x": "adopted"}}}).expect(403)
+            assert "copyhold-controller-targets" in refusal.body["message"]
+        assert "copyhold-controller-targets" in attacker.delete(deny).expect(403).body["message"]

@@ -30,7 +30,7 @@
 {{ include "copyhold.impersonation.binding" (list $ "copyhold-impersonate-named" $namespace (ternary "ClusterRole" "Role" (eq $namespace "*"))) }}
 {{- end }}
 {{- end }}
-{{- if semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version }}
+{{- if include "copyhold.admissionPolicies" . }}
 ---
 # A webhook receives the objects that it matches, and a mutating one can change them. This policy keeps the controller from
 # pointing its webhooks at Secrets or RBAC objects. The controller cannot change the policy.
@@ -72,5 +72,45 @@ metadata:
 spec:
   policyName: copyhold-controller-webhooks
   validationActions: [Deny]
+{{- if .Values.permits.bind }}
+---
+# The controller ends an exception on these kinds if its runner no longer can. This policy confines that permission to targets,
+# which a ServiceAccount that the controller may impersonate has written anyway. The controller cannot change the policy.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: copyhold-controller-targets
+  labels:
+    {{- include "copyhold.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [""]
+      apiVersions: ["*"]
+      operations: [UPDATE]
+      resources: [limitranges, namespaces, resourcequotas]
+    - apiGroups: [networking.k8s.io]
+      apiVersions: ["*"]
+      operations: [UPDATE, DELETE]
+      resources: [networkpolicies]
+  matchConditions:
+  - name: by-the-controller
+    expression: request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:{{ $self }}'
+  validations:
+  - expression: oldObject.metadata.?labels.orValue({}).exists(key, key.startsWith('parent.copyhold.dev/'))
+    message: the Copyhold controller may change only the objects that a parent or a permit manages
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: copyhold-controller-targets
+  labels:
+    {{- include "copyhold.labels" . | nindent 4 }}
+spec:
+  policyName: copyhold-controller-targets
+  validationActions: [Deny]
+{{- end }}
 {{- end }}
 {{- end }}

@@ -15,8 +15,12 @@
 {{- range include "copyhold.objects" (list $ "manager/role-permits.yaml") | fromJsonArray }}
 {{- if hasKey . "rules" }}
 {{- $rules := include "copyhold.rules" (list $.Values.permits.kinds (list "get" "patch" "delete")) | fromYamlArray }}
-{{- if and $.Values.permits.bind (not $limited) }}
-{{- $rules = concat $rules (rest .rules) }}
+{{- range rest .rules }}
+{{- /* With limited impersonation, the policy copyhold-controller-targets confines every verb except bind. */}}
+{{- $confined := and (include "copyhold.admissionPolicies" $) (not (has "bind" .verbs)) }}
+{{- if and $.Values.permits.bind (or (not $limited) $confined) }}
+{{- $rules = append $rules . }}
+{{- end }}
 {{- end }}
 {{- $_ := set . "rules" $rules }}
 {{- end }}

@@ -11,7 +11,8 @@ rules:
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [roles, rolebindings, clusterroles, clusterrolebindings]
   verbs: [get, patch, delete]
-# The following rules allow privilege escalation, so remove them if you limit impersonation. The chart does that.
+# The following rules allow privilege escalation. With limited impersonation, the chart omits the last one, and confines the others
+# to targets with an admission policy.
 # A permit can loosen these kinds for a team. The controller puts back their earlier values, and deletes a permit's NetworkPolicy.
 - apiGroups: [""]
   resources: [limitranges, namespaces, resourcequotas]
