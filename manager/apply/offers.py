@@ -33,7 +33,8 @@ async def unused_accounts(session: Session, deleted: Sequence[Parent]) -> dict[K
         return {}
     reader = session.planner.reader
     others = [Parent(kind, each) for kind in (TEMPLATE, BINDER) for each in await objects_of(reader, kind)]
-    used = {named_account(parent) for parent in others if parent.uid not in {each.uid for each in deleted}}
+    uids = {parent.uid for parent in deleted}
+    used = {named_account(parent) for parent in others if parent.uid not in uids}
     accounts = {}
     for key in sorted(key for key in keys if Identity(key.namespace, key.name) not in used):
         live = await reader.get(SERVICE_ACCOUNTS, key.namespace, key.name)

@@ -2,6 +2,7 @@
 
 import json
 import re
+from copy import deepcopy
 from dataclasses import replace
 from fnmatch import fnmatchcase
 from hashlib import sha256
@@ -15,6 +16,7 @@ from apis.reasons import Reason
 from apis.selector import Selector
 from apis.values import value_class
 from policy.kube.label_selectors import label_selector
+from policy.plan.decision import Item
 
 _READABLE = 48
 """How many characters of the source's name fit into a name of 63 characters."""
@@ -94,6 +96,23 @@ def copy_parent(request: CopyRequest) -> Manifest:
             "resources": [group],
         },
     }
+
+
+def without_takeover(live: Parent, source: Ref) -> list[Manifest]:
+    """The groups of a parent, without `creation: TakeOver` in those that copy the source. A colleague's other edits stay."""
+    groups: list[Manifest] = deepcopy(live.object["spec"]["resources"])
+    for manifest, group in zip(groups, live.intent().groups, strict=True):
+        copied = {(query.kind, query.namespace, query.name) for query in group.copies}
+        if group.policy.creation is Creation.TAKE_OVER and (source.kind, source.namespace, source.name) in copied:
+            del manifest["policy"]["creation"]
+    return groups
+
+
+def can_take_over(item: Item) -> bool:
+    """Whether `--take-over` would resolve the conflict with an existing object."""
+    is_source = item.desired is not None and item.desired.as_source is not None
+    is_replicated = item.live is not None and bool(item.live.replications)
+    return not (is_source or is_replicated or item.staying)
 
 
 def repeated(request: CopyRequest, live: Parent, *, replaces: bool, only_excludes: bool = False) -> CopyRequest:

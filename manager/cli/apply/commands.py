@@ -200,6 +200,7 @@ def copy(
     """
     from manager.cli.apply.copying import (
         NO_NAMESPACES,
+        TAKEOVER_IN_GIT,
         copy_object,
         namespace_selector,
         source_ref,
@@ -212,6 +213,8 @@ def copy(
     only_excludes = bool(excluded) and not (to_all or has_choice or replace)
     if to_all == has_choice and not only_excludes:
         raise click.UsageError(NO_NAMESPACES)
+    if take_over and export:
+        raise click.UsageError(TAKEOVER_IN_GIT)
     sources = source_selector(source, from_selector, copy_name)
     if name and (len(name) > 253 or not re.fullmatch(r"[a-z0-9]+((-+|\.)[a-z0-9]+)*", name)):
         raise click.UsageError("--name is no valid name: use up to 253 lowercase letters, digits, dashes and dots")

@@ -1,7 +1,6 @@
 """The steps of `copyhold copy`: check the source, build the parent, and apply or print it."""
 
 from collections.abc import Iterator
-from dataclasses import replace
 from functools import partial
 
 import click
@@ -24,14 +23,18 @@ from manager.dryrun.folder import selector_of
 from manager.dryrun.object_names import named_kinds, named_object
 from manager.dryrun.user_reads import Unreadable
 from policy.account import resolve_account
-from policy.apply.copy_parent import CopyRequest, copy_parent, is_pattern, ordered, repeated
+from policy.apply.copy_parent import CopyRequest, can_take_over, copy_parent, is_pattern, ordered, repeated, without_takeover
 from policy.apply.field_managers import FIELD_MANAGER
 from policy.apply.progress import argument
 from policy.plan.decide import Verb
 from policy.plan.messages.failures import some
-from policy.plan.messages.remedies import TAKE
 
 NO_NAMESPACES = "choose the namespaces either with --to-all, or with --to and --selector"
+
+TAKEOVER_IN_GIT = (
+    "--take-over cannot be exported, because the manifest would also overwrite later objects:"
+    " run the command once with --take-over, and then with --export in its place"
+)
 
 _STILL_TAKES_OVER = "also overwrites each object that gets the name of a copy later"
 
@@ -108,8 +111,6 @@ async def copy_object(
     if not sources:
         warn([f"{request.sources} gets copies, but there is none now: check the label and -n"])
     if exports:
-        if request.takes_over:
-            warn([f"{parent} {_STILL_TAKES_OVER}: export it again without --take-over once it is Ready"])
         await export(session, [parent], options)
         return 0
     ending = partial(_end_takeover, session, request) if request.takes_over else None
@@ -123,16 +124,16 @@ async def copy_object(
 
 async def _end_takeover(session: Session, request: CopyRequest) -> None:
     """Remove the policy again, also after a failure. It would otherwise overwrite later objects, which no plan has shown."""
-    taking, ending = (Parent(KIND, copy_parent(replace(request, takes_over=each))) for each in (True, False))
+    taking = Parent(KIND, copy_parent(request))
 
     async def attempt() -> bool:
         live = await session.read(taking)
-        if live is None or live.deleting or live.intent().groups != taking.intent().groups:
-            return False  # it was not written, or a colleague has changed it
-        patch = {
-            "metadata": {"resourceVersion": live.resource_version},
-            "spec": {"resources": ending.object["spec"]["resources"]},
-        }
+        if live is None or live.deleting:
+            return False
+        groups = without_takeover(live, request.source)
+        if groups == live.object["spec"]["resources"]:
+            return False  # the policy was not written, or a colleague has removed it
+        patch = {"metadata": {"resourceVersion": live.resource_version}, "spec": {"resources": groups}}
         resource = await session.cluster.resource(KIND.api_version, KIND.kind)
         await session.cluster.merge_patch(resource, "", live.name, patch, manager=FIELD_MANAGER)
         return True
@@ -148,7 +149,8 @@ async def _end_takeover(session: Session, request: CopyRequest) -> None:
 def _existing(parent: Parent, planned: Forecast) -> Iterator[str]:
     """The warnings about the existing objects that have the name of a copy."""
     targets = [each.outcome for report in planned.reports if report.parent.ref.key == parent.ref.key for each in report.targets]
-    if unmanaged := [str(each.decision.key) for each in targets if each.verb == Verb.CONFLICT and TAKE in each.message]:
+    refused = [each.decision for each in targets if each.reason == Reason.FOREIGN and each.verb == Verb.CONFLICT]
+    if unmanaged := [str(decision.key) for decision in refused if can_take_over(decision.item)]:
         remedy = "add --take-over to overwrite such objects, or leave their namespaces out with --except"
         yield f"no copy replaces the unmanaged {some(unmanaged)}: {remedy}"
     taken = [each for each in targets if each.succeeds and each.reason == Reason.TAKE_OVER]

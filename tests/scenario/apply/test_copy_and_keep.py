@@ -86,6 +86,30 @@ def test_a_takeover_spares_an_object_that_its_plan_has_not_shown(stage, admin, h
     admin.run(f"{copy} --take-over")
     assert stage.read(own)["data"] == secret("db", shop, password="ours")["data"]
     assert "nothing to do" in admin.run(f"{copy} --dry-run")
+    assert "with --export in its place" in admin.run(f"{copy} --take-over --export", code=2)
+    assert "TakeOver" not in admin.run(f"{copy} --export")
+
+
+def test_a_takeover_ends_although_a_colleague_has_edited_the_parent(stage, admin, monkeypatch):
+    name, shop = stage.name("tls"), stage.namespace("shop")
+    stage.create(secret(name, stage.home, crt="1"))
+    parent = ref(VERSION, "GlobalTenantResource", name)
+    stage.manager()
+    reconcile = applying.reconcile
+
+    async def edited_meanwhile(*args):
+        outcomes = await reconcile(*args)
+        [group] = stage.read(parent)["spec"]["resources"]
+        group["namespaceNames"]["exclude"] = ["other"]
+        stage.api.merge_patch(parent, {"spec": {"resources": [group]}}).expect(200)
+        return outcomes
+
+    monkeypatch.setattr(applying, "reconcile", edited_meanwhile)
+    output = admin.run(f"copy secret/{name} -n {stage.home} --to {shop} --name {name} --take-over --yes", code=1)
+    assert "changed since the plan" in output
+    assert "The takeover has ended" in output
+    [group] = stage.read(parent)["spec"]["resources"]
+    assert (group["policy"]["creation"], group["namespaceNames"]["exclude"]) == ("Owner", ["other"])
 
 
 def test_an_exclusion_deletes_a_copy_and_lasts(stage, admin):
