@@ -15,13 +15,30 @@ class Traits:
     all_or_nothing: bool = False  # it applies all of its targets or none
     hands_over: bool = True  # it keeps an unwanted target for another parent that renders it
     finalizes_targets: bool = False  # its targets have its finalizer; an annotation keeps one, and no other finalizer is awaited
+    plan_hooks: str = "policy.plan.hooks:PlanHooks"  # the class with its own rules of ownership
 
+
+_PERMIT_HOOKS = "policy.permits.plan_hooks:PermitHooks"
+_INSTANCE_HOOKS = "policy.stakater.plan_hooks:InstanceHooks"
 
 RESOURCE = Traits()
-PERMIT = Traits(temporary=True, signed_status=True, has_groups=False, all_or_nothing=True, hands_over=False)
-LIBRARY_OWNER = Traits(in_controller=False, hands_over=False)
-V1_INSTANCE = Traits(native_status=False, has_groups=False)
-V2_INSTANCE = Traits(native_status=False, has_groups=False, all_or_nothing=True, finalizes_targets=True)
+PERMIT = Traits(
+    temporary=True,
+    signed_status=True,
+    has_groups=False,
+    all_or_nothing=True,
+    hands_over=False,
+    plan_hooks=_PERMIT_HOOKS,
+)
+LIBRARY_OWNER = Traits(in_controller=False, hands_over=False, plan_hooks="policy.library_hooks:LibraryHooks")
+V1_INSTANCE = Traits(native_status=False, has_groups=False, plan_hooks=_INSTANCE_HOOKS)
+V2_INSTANCE = Traits(
+    native_status=False,
+    has_groups=False,
+    all_or_nothing=True,
+    finalizes_targets=True,
+    plan_hooks=_INSTANCE_HOOKS,
+)
 
 
 def traits_of(*, temporary: bool, library: bool, target_finalizer: bool, native: bool) -> Traits:

@@ -12,6 +12,9 @@ from manager.render import jinja
 from manager.render.taint import CheckedText, Tainted
 from manager.render.text import Unreadable, document
 from manager.stakater.rendering import TemplateSource
+from policy.plan import decision
+from policy.plan.ownership.peers import Peer, Proof
+from policy.ssa.ownership import Holding
 from policy.stakater.v2labels import KEEP
 
 
@@ -45,6 +48,14 @@ def _surroundings(world: Any, records_say: Any, **given: Any) -> PlanContext:
     return PlanContext(reader=world, created_by=records_say, instances=source, **given)
 
 
+def _item(kin: bool = False, held: tuple[Holding, ...] = (), **given: Any) -> decision.Item:
+    proofs = frozenset({Proof.JOINABLE} if kin else ())
+    peers = [Peer(hold, proofs=proofs) for hold in held]
+    if kin and not peers:
+        peers.append(Peer(Holding("", "created", ""), exists=False, proofs=proofs))
+    return decision.Item(**given, peers=tuple(peers))
+
+
 def reads_back(text: str) -> bool:
     """Whether YAML reads this text, unquoted, as the same string in each position."""
     try:
@@ -76,6 +87,7 @@ Surroundings = _adapter(
     "world renderer schemas tenancy accounts index exists records_say optimistic note templates catch_up charts",
     _surroundings,
 )
+Item = _adapter(decision.Item, "key desired live record condition known kin held namespace_terminating", _item)
 Manner = _adapter(
     WriteOptions, "retain take owner yields ignore repair salt secret", lambda **given: WriteOptions(**given, keep=KEEP)
 )

@@ -94,7 +94,7 @@ class Preflight:
             return f"Copyhold would change {', '.join(changed[:5])}: {_ALIGN}"
         if target.count not in ("adopt", "apply"):
             return target.message or target.reason
-        lost = [] if target.decision.remark else unrendered_fields(found, predecessor.prefix, desired.manifest)
+        lost = [] if target.decision.metadata_only else unrendered_fields(found, predecessor.prefix, desired.manifest)
         copied = any(".namespacedItems[" in source for source in desired.sources)
         if lost and not (copied and all(path.startswith(".metadata.") for path in lost)):
             return f"Capsule applies {', '.join(lost[:5])}, but Copyhold would not: {_ALIGN}"

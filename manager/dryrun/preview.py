@@ -38,10 +38,11 @@ from manager.reconcile.applying.transfer import PlannedTransfer
 from manager.reconcile.applying.writing import check_recreate
 from manager.reconcile.planning.creation import check_creation
 from manager.reconcile.planning.live import resource_of
-from policy.plan.decide import Decision, Owner, Verb, to_apply
+from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.messages.denials import rbac_remedy
 from policy.plan.ownership.precedence import unyielding
 from policy.plan.ownership.transfers import after_transfer, may_inherit, predicted_note
+from policy.plan.writing.apply_body import to_apply
 from policy.plan.writing.overrides import concerns_exception, with_exception
 from policy.plan.writing.rejections import claim, leftovers, recreates, with_remedy
 from policy.plan.writing.write_options import (
@@ -139,7 +140,7 @@ class DryRun:
     async def __call__(self, decision: Decision, owner: Owner) -> Preview:
         """Send one dry run, and read the object first if it exists."""
         try:
-            if decision.verb in APPLIES or decision.remark:
+            if decision.verb in APPLIES or decision.metadata_only:
                 return await self._apply(decision, owner)
             if decision.verb == Verb.RELEASE and decision.item.record is not None:
                 key, resource = decision.key, resource_of(decision.item.record)
@@ -219,7 +220,7 @@ class DryRun:
         before = await self._read(resource_of(desired), decision, owner) if decision.item.live else None
         if decision.item.live and before is None:  # it is only in the files
             return Preview()
-        if before is not None and (decision.former or decision.remark or as_sole_owner(decision, owner, before) != before):
+        if before is not None and (decision.former or decision.metadata_only or as_sole_owner(decision, owner, before) != before):
             return _simulate(decision, owner, before)  # the patch that precedes the apply has no dry run
         try:
             writing = _prepare(decision, owner, before, await stored_entries(self._cluster, owner, decision, before or {}))
@@ -261,7 +262,7 @@ class DryRun:
 
 def _is_plain_release(decision: Decision, owner: Owner, live: Manifest) -> bool:
     """Whether the release is one apply. The patch that precedes other releases has no dry run."""
-    prepared = before_release(live, owner.manager, decision.item.held)
+    prepared = before_release(live, owner.manager, decision.item.managed_by)
     has_patch = decision.former or merged_paths(live, owner.parent) or replacing(live, entries_of(prepared))
     return not has_patch and not owner.temporary
 
@@ -294,7 +295,7 @@ def _simulate(decision: Decision, owner: Owner, live: Manifest) -> Preview:
     """The preview of an Adopt or Apply, computed from managedFields."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied
-    if decision.remark:
+    if decision.metadata_only:
         inherited = after_transfer(decision, owner, live)[0] if may_inherit(decision, owner) else live
         body = marks_update(decision, owner, inherited)
         after = simulate_apply(inherited, body, owner.manager)
@@ -343,7 +344,7 @@ def preview_of(decision: Decision, owner: Owner, live: Manifest | None) -> Previ
     if live is None:
         return Preview()
     if decision.verb == Verb.RELEASE:
-        falls = falling(before_release(live, owner.manager, decision.item.held), owner.manager)
+        falls = falling(before_release(live, owner.manager, decision.item.managed_by), owner.manager)
         merged = merged_paths(live, owner.parent)  # such a list loses only the parent's entries
         return Preview(falls=tuple(path for path in falls if path not in merged))
     return _simulate(decision, owner, live) if decision.writes and decision.item.desired is not None else Preview()

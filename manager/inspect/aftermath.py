@@ -35,7 +35,7 @@ class Write(NamedTuple):
             return None
         if decision.verb == Verb.ORPHAN or self.target.preview.stays:
             return after_orphan(found, self.parent.manager, labelled=decision.labels_orphan)
-        return after_release(found, self.parent.manager, decision.item.held, labelled=decision.labels_orphan)
+        return after_release(found, self.parent.manager, decision.item.managed_by, labelled=decision.labels_orphan)
 
     @property
     def identity(self) -> tuple[str, ...]:

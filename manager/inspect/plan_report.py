@@ -160,7 +160,7 @@ class PlannedTarget:
             return "failed"
         if self.verb != Verb.SKIP:
             return self.verb.lower()
-        if self.decision.remark:
+        if self.decision.metadata_only:
             return "apply"
         if self.reason == Reason.UNCHANGED:
             return "unchanged"

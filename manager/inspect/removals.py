@@ -42,7 +42,7 @@ async def removal(probe: Probe, cause: Cause) -> Removal:
         target = await _predict(_after(probe, cause.trigger), cause)
     except Problem as problem:
         return Removal(cause, problem)
-    holdings = () if target.outcome.verb == Verb.REMOVE else target.decision.item.held
+    holdings = () if target.outcome.verb == Verb.REMOVE else target.decision.item.managed_by
     return Removal(cause, target, tuple(str(probe.plan_ctx.parent_of(hold.parent) or hold.manager) for hold in holdings))
 
 

@@ -147,7 +147,7 @@ class TargetPreviews:
 
     async def _validate(self, decision: Decision) -> None:
         """Raise if the manifest is invalid. The server has another version of the object, so no other answer counts."""
-        if decision.item.desired is None or decision.remark:
+        if decision.item.desired is None or decision.metadata_only:
             return
         key = decision.key
         stored = await read_metadata(self._planner.reader, resource_for(decision), key, actor_for(self._owner))

@@ -33,6 +33,7 @@ from policy.permits.actors import actor_of
 from policy.permits.schedule import holds
 from policy.permits.trail import append
 from policy.plan.decide import Decision, Item, Owner, Verb, decide
+from policy.plan.ownership.peers import Peer
 from policy.removal.left_behind import release_command
 from policy.removal.leftovers import decide_leftover
 from policy.ssa.ownership import observe
@@ -154,7 +155,8 @@ async def _attempt(cluster: ApiCluster, options: ExecuteOptions, owner: Owner, r
     if found is None:
         return
     live = observe(found)
-    decision = rule(Item(key, None, live, record, held=() if record.created else live.others(owner.manager)))
+    peers = () if record.created else tuple(map(Peer, live.others(owner.manager)))
+    decision = rule(Item(key, None, live, record, peers=peers))
     if decision.verb == Verb.CONFLICT:
         raise Blocked(decision.reason, f"{decision.message} with: {release_command(key)}")
     if decision.writes and (problem := (await execute_one(options, owner, decision)).problem) is not None:

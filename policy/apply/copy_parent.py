@@ -112,7 +112,7 @@ def can_take_over(item: Item) -> bool:
     """Whether `--take-over` would resolve the conflict with an existing object."""
     is_source = item.desired is not None and item.desired.as_source is not None
     is_replicated = item.live is not None and bool(item.live.replications)
-    return not (is_source or is_replicated or item.staying)
+    return not (is_source or is_replicated or item.kept_by)
 
 
 def repeated(request: CopyRequest, live: Parent, *, replaces: bool, only_excludes: bool = False) -> CopyRequest:

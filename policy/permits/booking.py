@@ -8,6 +8,7 @@ from apis.meta import text_at
 from policy.kube.timestamps import parse_time
 from policy.permits.extension import OVERLAP
 from policy.plan.decision import Decision
+from policy.plan.ownership.peers import Proof
 from policy.plan.ownership.ranking import ParentOf
 from policy.plan.ownership.succession import grants_access, in_one_chain
 
@@ -22,7 +23,7 @@ def ending_before(decision: Decision, permit: Parent, parent_of: ParentOf, now: 
         start -= OVERLAP
     if start <= now:
         return []
-    others = (parent_of(hold.parent) for hold in decision.item.held)
+    others = (parent_of(hold.parent) for hold in decision.item.managed_by)
     permits = (other for other in others if other is not None and other.traits.temporary)
     return [other for other in permits if not grants_access(other, start) and not in_one_chain(permit, other)]
 
@@ -37,10 +38,10 @@ def after_their_end(decision: Decision, ending: list[Parent]) -> Decision:
 def is_freed(decision: Decision, ending: list[Parent]) -> bool:
     """Whether the object is deleted before the booking starts, because only these permits have it."""
     uids = {other.uid for other in ending}
-    return decision.item.rival is not None and all(hold.parent in uids for hold in decision.item.held)
+    return bool(decision.item.proving(Proof.RIVAL)) and all(hold.parent in uids for hold in decision.item.managed_by)
 
 
 def awaits_revocation(decision: Decision, parent_of: ParentOf, now: datetime) -> bool:
     """Whether the permit that has created the object has reached its end, and has not deleted the object yet."""
-    rival = parent_of(decision.item.rival.parent) if decision.item.rival else None
-    return rival is not None and not grants_access(rival, now)
+    rivals = (parent_of(hold.parent) for hold in decision.item.proving(Proof.RIVAL))
+    return any(rival is not None and not grants_access(rival, now) for rival in rivals)

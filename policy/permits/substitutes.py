@@ -4,6 +4,7 @@ from apis.copyhold.globaltenantresource import KIND as GLOBAL
 from apis.kind import Parent
 from apis.record import Record
 from policy.plan.decision import Decision, Verb
+from policy.plan.ownership.peers import Proof
 
 
 def may_have_substitute(permit: Parent, record: Record) -> bool:
@@ -22,5 +23,5 @@ def may_release_as_parent(decision: Decision, theirs: Record) -> bool:
     A release to a successor deletes the object if it is rejected.
     """
     live = decision.item.live
-    keeps_object = decision.verb in (Verb.RELEASE, Verb.ORPHAN) and not decision.item.successor
+    keeps_object = decision.verb in (Verb.RELEASE, Verb.ORPHAN) and not decision.item.proving(Proof.SUCCESSOR)
     return keeps_object and live is not None and live.uid == theirs.uid

@@ -1,6 +1,6 @@
-"""The inputs and the result of the decision about one target. `decide.py` has the rules."""
+"""The inputs and the result of the decision about one target. `decide.py` has the table."""
 
-from dataclasses import field
+from dataclasses import field, replace
 from enum import StrEnum
 
 from apis.meta import Key
@@ -10,6 +10,7 @@ from apis.record import Record
 from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.traits import Traits, traits_of
 from apis.values import value_class
+from policy.plan.ownership.peers import Peer, Precedence, Proof
 from policy.ssa.origin import Origin
 from policy.ssa.ownership import Holding, Live, field_manager, is_library
 from policy.ssa.payload import Desired
@@ -93,30 +94,56 @@ class Item:
     record: Record | None
     condition: bool | Problem = True  # a Problem if the condition failed to evaluate or the object could not be read
     known: bool = True  # False if the desired state could not be determined
-    kin: bool = False  # an existing related parent created it, according to that parent's record and the object's managedFields
-    held: tuple[Holding, ...] = ()  # other existing parents that manage it, proven by managedFields
+    peers: tuple[Peer, ...] = ()
     namespace_terminating: bool = False
-    successor: bool = False  # one of `held` is a permit that continues the access, and deletes the target at its own end
-    rival: Holding | None = None  # a permit that has created the object, and is not in this permit's chain of follow-ups
-    adopted_by_platform: bool = False  # a parent of the platform protects this local permit's object, and has recorded it
-    offered_by: tuple[str, ...] = ()  # the holders among `held` that wait for this parent to take the object over
     restored: Origin | None = None  # the Template instance that had applied it before a restore
-    above: tuple[Holding, ...] = ()  # the other parents that take precedence over this one (`ranking.py`)
-    below: tuple[Holding, ...] = ()  # the local parents, if this one belongs to the platform
-    evicted: bool = False  # a parent of the platform has taken it from this one, according to that parent's inventory
     named: frozenset[str] = frozenset()  # the people whom failed items still want in a binding
-    returning: bool = False  # this parent has orphaned it, and it has not changed since
+    is_own_orphan: bool = False  # this parent has orphaned it, and it has not changed since
     overrides: tuple[Override, ...] = ()
 
+    def proving(self, proof: Proof) -> tuple[Holding, ...]:
+        """The other parents whose inventories confirm this fact."""
+        return tuple([peer.holding for peer in self.peers if proof in peer.proofs])
+
+    def with_proof(self, proof: Proof, *holdings: Holding) -> "Item":
+        """The item in which the inventories of these parents confirm a fact."""
+        peers = (replace(peer, proofs=peer.proofs | {proof}) if peer.holding in holdings else peer for peer in self.peers)
+        return replace(self, peers=tuple(peers))
+
     @property
-    def staying(self) -> tuple[Holding, ...]:
+    def managed_by(self) -> tuple[Holding, ...]:
+        """The other parents that exist."""
+        return tuple([peer.holding for peer in self.peers if peer.exists]) if self.peers else ()
+
+    @property
+    def higher(self) -> tuple[Holding, ...]:
+        """The other parents that take precedence over this one, including deleted ones."""
+        return tuple([peer.holding for peer in self.peers if peer.precedence is Precedence.HIGHER]) if self.peers else ()
+
+    @property
+    def lower(self) -> tuple[Holding, ...]:
+        """The local parents, including deleted ones, if this one belongs to the platform."""
+        return tuple([peer.holding for peer in self.peers if peer.precedence is Precedence.LOWER]) if self.peers else ()
+
+    @property
+    def offered_by(self) -> tuple[str, ...]:
+        """The holders that wait for this parent to take the object over."""
+        return tuple([hold.manager for hold in self.proving(Proof.OFFERS)]) if self.peers else ()
+
+    @property
+    def is_joinable(self) -> bool:
+        """Whether another parent has created the object, and lets this one join as a further creator."""
+        return bool(self.peers and self.proving(Proof.JOINABLE))
+
+    @property
+    def kept_by(self) -> tuple[Holding, ...]:
         """The other parents that neither offer the object to this one, nor have to yield it."""
-        return tuple(hold for hold in self.held if hold.manager not in self.offered_by and hold not in self.below)
+        return tuple(hold for hold in self.managed_by if hold.manager not in self.offered_by and hold not in self.lower)
 
     @property
     def superiors(self) -> tuple[Holding, ...]:
         """The parents whose fields this one must not change. An offer ends their precedence."""
-        return tuple(hold for hold in self.above if hold.manager not in self.offered_by) if self.above else ()
+        return tuple(hold for hold in self.higher if hold.manager not in self.offered_by) if self.peers else ()
 
     @property
     def superior_managers(self) -> set[str]:
@@ -124,7 +151,7 @@ class Item:
         return {field_manager(hold.manager) for hold in self.superiors}
 
     @property
-    def guards(self) -> tuple[Holding, ...]:
+    def protected_by(self) -> tuple[Holding, ...]:
         """The superiors that protect the object."""
         return tuple(hold for hold in self.superiors if hold.protects)
 
@@ -138,7 +165,7 @@ class Decision:
     reason: Reason
     message: str = ""
     created: bool = False
-    remark: bool = False  # skipped by its condition, but Copyhold's labels and annotations must still be updated
+    metadata_only: bool = False  # the content stays, but Copyhold's labels and annotations must be updated
     former: str = ""  # the UID of the parent whose managedFields entry must be rebuilt first: this one, or its predecessor
     labels_orphan: bool = False  # the object gets a label that protects it from another parent, and keeps its container
     former_owners: frozenset[str] = frozenset()  # the UIDs of the owner references that an orphan loses
@@ -169,7 +196,7 @@ class Decision:
         Its labels are applied even if the content must wait.
         """
         has_heirs = self.item.live is not None and bool(self.item.live.heirs)  # that apply would remove the inherited fields
-        return self.verb == Verb.APPLY and self.item.kin and not has_heirs and not self.item.guards
+        return self.verb == Verb.APPLY and self.item.is_joinable and not has_heirs and not self.item.protected_by
 
     @property
     def forces(self) -> bool:
@@ -190,7 +217,7 @@ class Decision:
     @property
     def keeps_content(self) -> bool:
         """Whether an instance takes over a restored target without applying its manifest."""
-        return self.remark and self.reason == Reason.RESTORED
+        return self.metadata_only and self.reason == Reason.RESTORED
 
     @property
     def may_be_restored(self) -> bool:
@@ -200,4 +227,4 @@ class Decision:
     @property
     def writes(self) -> bool:
         """Whether executing the decision writes to the target."""
-        return self.verb in WRITES or self.remark
+        return self.verb in WRITES or self.metadata_only

@@ -10,13 +10,16 @@ from apis.reasons import KEPT, Reason
 from apis.record import MESSAGE_LIMIT, SHARED, Record
 from policy.kube.conditions import cut
 from policy.kube.timestamps import format_time
-from policy.plan.decide import OLD_KEYS, TRIED, Decision, Item, Owner, Verb, conflict_basis, deleted_parents, spares_keys
+from policy.plan.decide import Decision, Item, Owner, Verb
 from policy.plan.messages.remedies import field_taken, left_behind
 from policy.plan.ownership.exceptions import override_message
+from policy.plan.ownership.peers import Proof
 from policy.plan.ownership.precedence import locks, sharing_note
-from policy.plan.ownership.provenance import is_managed
+from policy.plan.ownership.provenance import deleted_parents, is_managed
 from policy.plan.ownership.takeovers import takeover_note, was_taken
 from policy.plan.subjects import recorded_people
+from policy.plan.writing.comparison import OLD_KEYS, spares_keys
+from policy.plan.writing.conflicts import TRIED, conflict_basis
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 
@@ -148,9 +151,9 @@ def _is_original(decision: Decision, desired: Desired, live: Live | None) -> boo
 
 
 def _note(decision: Decision, owner: Owner, live: Live | None) -> str:
-    if decision.item.below and (note := sharing_note(decision.item, live, owner)):
+    if decision.item.lower and (note := sharing_note(decision.item, live, owner)):
         return _cut(note)
-    may_have_taken = decision.created and owner.traits.has_groups and not decision.item.above
+    may_have_taken = decision.created and owner.traits.has_groups and not decision.item.higher
     return takeover_note(decision.item, live) if may_have_taken else ""
 
 
@@ -252,7 +255,8 @@ def _after_unmet_condition(decision: Decision, desired: Desired, record: Record,
 
 def _after_conflict(decision: Decision, desired: Desired, record: Record, owner: Owner) -> Record:
     live = decision.item.live
-    is_locked_out = decision.reason == Reason.PROTECTED and (decision.item.evicted or not is_managed(decision.item, owner))
+    is_evicted = bool(decision.item.proving(Proof.EVICTED))
+    is_locked_out = decision.reason == Reason.PROTECTED and (is_evicted or not is_managed(decision.item, owner))
     if is_locked_out or decision.reason in (Reason.FOREIGN, Reason.TAKEN_OVER):
         record = replace(record, uid="", created=False, pending=False)
 
@@ -329,7 +333,7 @@ def _conflict_message(problem: Conflict, item: Item, desired: Desired, owner: Ow
     deleted = deleted_parents(item, item.live, owner) if item.live is not None and not owner.temporary else set()
     if blocking := {uid for uid in deleted if any(manager.endswith(f"/{uid}") for manager in problem.fields.values())}:
         return f"{held}: {left_behind(blocking, field_taken(desired, (), permit=False))}"
-    local = [hold.manager for hold in item.below]
+    local = [hold.manager for hold in item.lower]
     return f"{held}: {field_taken(desired, problem.fields.values(), permit=owner.temporary, local=local)}"
 
 

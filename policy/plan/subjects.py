@@ -74,10 +74,10 @@ def subjects_of(found: Manifest, decision: Decision, owner: Owner) -> Subjects:
         item.record is None
         or not item.record.created
         or decision.source.policy.merge_lists
-        or (item.held and has_merged(decision))
+        or (item.managed_by and has_merged(decision))
     ):
         subjects = own_entries(found, Member(owner.manager, owner.parent), ".subjects")
-    elif item.held and not item.record.payload:  # the parent has applied only its labels
+    elif item.managed_by and not item.record.payload:  # the parent has applied only its labels
         subjects = ()
     elif item.desired is not None and not (decision.forces and item.condition is True):
         taken = _is_edited(found)

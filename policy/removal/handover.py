@@ -23,8 +23,9 @@ def ignore_unpermitted(removal: Decision, record: Record, evidence: Evidence) ->
     if removal.verb != Verb.RELEASE or removal.reason != Reason.HELD_BY_ANOTHER:
         return removal
     barred = {claim.parent for claim in evidence.claims[record.key] if not claim.permitted}
-    if barred.issuperset(hold.parent for hold in removal.item.held):
-        return decide(replace(removal.item, held=()), evidence.owner)
+    if barred.issuperset(hold.parent for hold in removal.item.managed_by):
+        ignored = tuple(replace(peer, exists=False) for peer in removal.item.peers)
+        return decide(replace(removal.item, peers=ignored), evidence.owner)
     return removal
 
 

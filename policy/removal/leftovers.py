@@ -24,6 +24,7 @@ from policy.kube.contents import STORAGE_KINDS
 from policy.kube.timestamps import parse_time
 from policy.kube.velero import RESTORE_LABEL
 from policy.plan.decide import Decision, Item, Verb
+from policy.plan.ownership.peers import Proof
 from policy.ssa.permit_marks import PermitMarks
 
 UNKNOWN_POLICY = "an earlier release wrote it, so its policy.deletion is unknown: delete it, or keep it"
@@ -66,7 +67,8 @@ def decide_leftover(
     if not permit.title and item.key.group != RBAC:
         return Decision(item, Verb.CONFLICT, Reason.UNRESOLVED, UNKNOWN_POLICY)
 
-    stays = item.successor or not permit.created or belongs_to_cluster(item.key, controller_namespace)
+    is_continued = bool(item.proving(Proof.SUCCESSOR))
+    stays = is_continued or not permit.created or belongs_to_cluster(item.key, controller_namespace)
     releasable = stays and not permit.orphan and item.live.held_by(permit.manager) is not None
     if releasable:
         return Decision(item, Verb.RELEASE, Reason.NOT_WANTED)
@@ -76,7 +78,7 @@ def decide_leftover(
     if permit.orphan and not all(other.orphan for other in deleted):  # Orphan would remove the annotations of the others
         return Decision(item, Verb.SKIP, Reason.WAITING)
 
-    if permit.orphan or item.successor:
+    if permit.orphan or is_continued:
         return Decision(item, Verb.ORPHAN, Reason.NOT_WANTED)
     if permit.has_record:
         return Decision(item, Verb.RELEASE, Reason.RESTORED)

@@ -34,7 +34,7 @@ def label(removal: Decision, record: Record, evidence: Evidence) -> Decision:
     """An object that stays gets a label if a parent could delete it later, because no record will protect it then."""
     if removal.verb == Verb.REMOVE:
         return removal
-    is_shared_data = has_data(record) and any(hold.mark == "created" for hold in removal.item.held)
+    is_shared_data = has_data(record) and any(hold.mark == "created" for hold in removal.item.managed_by)
     if removal.verb == Verb.ORPHAN:
         needs_label = is_shared_data or evidence.in_deletable_container[record.key]
     else:

@@ -53,7 +53,7 @@ def is_change(decision: Decision) -> bool:
     if desired is None or (record is not None and record.change is not None and record.change.payload == desired.digest):
         return False
     if decision.reason == Reason.CONDITION_NOT_MET:
-        return decision.remark
+        return decision.metadata_only
     return record is None or record.payload != desired.digest or decision.reason in (Reason.CHANGED, Reason.TAKE_OVER)
 
 

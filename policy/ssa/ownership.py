@@ -111,7 +111,7 @@ class Holding:
     protects: bool = False  # it has `policy.protect`, or is the instance of a strict Template
     co_owned: bool = False  # it protects the object, and another field manager owns one of its fields too
     has_baseline: bool = False  # it has recorded the values of overridden fields (`baseline_values.py`)
-    title: str = field(default="", compare=False)  # the parent's name in messages; only in `Item.above` and `Item.below`
+    title: str = field(default="", compare=False)  # the parent's name in messages; only in `Item.higher` and `Item.lower`
 
     @property
     def parent(self) -> str:

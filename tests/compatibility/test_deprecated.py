@@ -1,5 +1,6 @@
 """The table of old names, `apis/deprecated.txt`. This is the only test that uses old import paths."""
 
+import importlib
 import inspect
 import re
 import subprocess
@@ -21,6 +22,7 @@ from manager.reconcile.state import ParentState
 from policy.kube.timestamps import format_time
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.order import Plan
+from tests.support import build
 from tests.support.build import item, live, parent, record
 
 ROOT = Path(__file__).parents[2]
@@ -133,3 +135,12 @@ def test_released_write_options_keep_the_labels_of_an_instance() -> None:
     assert all(
         f"templates.v2.stakater.com/{name}".startswith(manner.keep) for name in ("instance", "instance-uid", "instance-ref")
     )
+
+
+@pytest.mark.filterwarnings("ignore::DeprecationWarning")
+def test_an_item_of_the_first_release_names_its_other_parents() -> None:
+    planner, other = importlib.import_module("policy.decide"), build.hold(build.OTHER)
+    wanted, found = build.want(), build.live(other)
+    joining = planner.Item(wanted.key, wanted, found, None, True, True, True, (other,))
+    assert (joining.kin, joining.held, planner.decide(joining, build.OWNER).verb) == (True, (other,), "Apply")
+    assert planner.decide(planner.Item(wanted.key, wanted, found, None, held=(other,)), build.OWNER).verb == "Conflict"

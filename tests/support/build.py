@@ -11,6 +11,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import OUTPUT_FINALIZER
 from policy.plan.decide import Item, Owner
+from policy.plan.ownership.peers import Peer, Precedence, Proof
 from policy.ssa.ownership import Holding, Live
 from policy.ssa.payload import Desired, digest_of
 
@@ -115,12 +116,24 @@ def item(
     remembered: Record | None = None,
     *,
     condition: bool | Problem = True,
+    managed_by: tuple[Holding, ...] = (),
+    higher: tuple[Holding, ...] = (),
+    lower: tuple[Holding, ...] = (),
+    offered_by: tuple[str, ...] = (),
+    proof: Proof | None = None,
     **facts: Any,
 ) -> Item:
-    """The input of a decision: the desired, live and recorded state, and facts such as `known`, `kin` and `held`."""
+    """The input of a decision: the desired, live and recorded state, and the other parents. Each of them has the `proof`."""
     source = desired or remembered
     key = source.key if source is not None else ref().key
-    return Item(key, desired, there, remembered, condition, **facts)
+    ranks = dict.fromkeys(managed_by, Precedence.EQUAL) | dict.fromkeys(higher, Precedence.HIGHER)
+    ranks |= dict.fromkeys(lower, Precedence.LOWER)
+    named = {one.manager: one for one in (*managed_by, *higher, *lower)}.values()  # a ranked holding has the title
+    peers = tuple(Peer(one, one in managed_by, ranks[one]) for one in named)
+    built = Item(key, desired, there, remembered, condition, peers=peers, **facts)
+    built = built.with_proof(Proof.OFFERS, *(one for one in named if one.manager in offered_by))
+    assert proof is None or peers
+    return built if proof is None else built.with_proof(proof, *named)
 
 
 def parent(

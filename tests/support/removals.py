@@ -100,7 +100,7 @@ class RemovalScene(Scene):
         decisions = []
         for target in targets:
             found = observe(self.add_target(target, parent(), *sharing))
-            decisions.append(decide(item(None, found, record(target, **recorded), held=found.others(OWNER.manager)), OWNER))
+            decisions.append(decide(item(None, found, record(target, **recorded), managed_by=found.others(OWNER.manager)), OWNER))
         return Plan(OWNER, tuple(decisions))
 
 

@@ -36,6 +36,7 @@ from policy.kube.velero import is_restored_by_velero
 from policy.permits.roles import BINDINGS, ROLES
 from policy.permits.schedule import is_finished, standby_delay
 from policy.plan.decide import Decision, Item, Owner, Verb
+from policy.plan.ownership.peers import Peer, Proof
 from policy.plan.ownership.succession import grants_access
 from policy.removal.left_behind import release_command
 from policy.removal.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
@@ -201,7 +202,7 @@ class LeftoverLoop:
         deleted = self._deleted_permits(key, permit_marks(key, found["metadata"]))
         ref = Ref(key.group, resource.version, key.kind, key.namespace, key.name)
         record = Record(ref, resource.plural, not resource.namespaced, "", "", uid=live.uid)
-        item = Item(key, None, live, record, successor=await _is_continued(plan_ctx, key, live, now))
+        item = Item(key, None, live, record, peers=await _successors(plan_ctx, key, live, now))
         decisions = {one: decide_leftover(item, one, deleted, now, plan_ctx.accounts.manager_namespace) for one in deleted}
         for permit, decision in decisions.items():
             if decision.writes and not awaits_entries(decision, found["metadata"], now):
@@ -215,13 +216,13 @@ class LeftoverLoop:
                 raise Blocked(decision.reason, f"{decision.message} with: {release_command(key)}")
 
 
-async def _is_continued(plan_ctx: PlanContext, key: Key, live: Live, now: datetime) -> bool:
-    """Whether an existing permit that grants access manages the target, and has recorded that it must delete it."""
+async def _successors(plan_ctx: PlanContext, key: Key, live: Live, now: datetime) -> tuple[Peer, ...]:
+    """The first existing permit that grants access, manages the target, and has recorded that it must delete it."""
     for hold in live.holdings:
         other = plan_ctx.parent_of(hold.parent)
         if other is not None and grants_access(other, now) and await plan_ctx.created_by(hold.parent, key):
-            return True
-    return False
+            return (Peer(hold, proofs=frozenset({Proof.SUCCESSOR})),)
+    return ()
 
 
 async def _execute(ctx: ReconcileContext, plan_ctx: PlanContext, decision: Decision, owner: Owner) -> None:

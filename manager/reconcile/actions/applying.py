@@ -47,7 +47,7 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     desired = decision.item.desired
     live = decision.item.live
     assert desired is not None  # noqa: S101 - only desired targets are applied
-    if decision.remark:
+    if decision.metadata_only:
         return await _update_metadata(options, owner, decision)
     try:
         decision, applied = await write(options.cluster, owner, decision, options.recreate)
@@ -98,7 +98,7 @@ async def _undo(options: ExecuteOptions, owner: Owner, decision: Decision, live:
 
 async def skip(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     """Leave the content of the target unchanged."""
-    if decision.remark:
+    if decision.metadata_only:
         return await _update_metadata(options, owner, decision)
     return Outcome(decision, settle(decision, owner))
 

@@ -26,10 +26,12 @@ from manager.reconcile.applying.ssa import (
     version_for,
 )
 from manager.reconcile.planning.live import read_metadata
-from policy.plan.decide import Decision, Owner, Verb, after_delete
+from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.ownership.kept import former_controller
+from policy.plan.ownership.peers import Proof
 from policy.plan.ownership.returning import may_return, orphan_digest
 from policy.plan.records import settle
+from policy.plan.rules import after_delete
 from policy.plan.writing.overrides import before_end, may_insist, removals_before_end
 from policy.plan.writing.write_options import has_merged, member
 from policy.removal.left_behind import release_command
@@ -137,7 +139,8 @@ async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) ->
             proof=proof_for(owner),
         )
     except Invalid:
-        if decision.item.successor:  # the other permit has not applied the content, so there is no access to continue
+        # The other permit has not applied the content, so there is no access to continue.
+        if decision.item.proving(Proof.SUCCESSOR):
             return await remove(options, owner, decision)
         outcome = await orphan(options, owner, decision)
         return replace(outcome, decision=replace(decision, reason=Reason.TARGETS_LEFT_BEHIND, message=REQUIRED_FIELDS))
@@ -175,7 +178,7 @@ async def _heirs(options: ExecuteOptions, decision: Decision) -> list[Holding]:
     """The other parents that will delete the object. A user can forge managedFields, so their records must agree."""
     if options.created_by is None or decision.source.policy.until:  # temporary content must end
         return []
-    creators = (hold for hold in decision.item.held if hold.mark == "created")
+    creators = (hold for hold in decision.item.managed_by if hold.mark == "created")
     return [hold for hold in creators if await options.created_by(hold.parent, decision.key)]
 
 

@@ -31,11 +31,12 @@ from manager.reconcile.planning.planner import Proposal, plan_units
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
 from policy.plan.changes import is_harmless, is_withdrawn_by_team, stamped
-from policy.plan.decide import PRUNES, TRIED, Decision, Verb
+from policy.plan.decide import PRUNES, Decision, Verb
 from policy.plan.order import Plan
 from policy.plan.records import announce
 from policy.plan.sources.settling import is_rewrite, unsettled
 from policy.plan.writing.backoff import STALE_STEP, backoff, repair_delay
+from policy.plan.writing.conflicts import TRIED
 from policy.plan.writing.contest import contested, is_repair
 from policy.removal.budget import deletes_data
 

@@ -27,7 +27,7 @@ async def skip_refused(cluster: Cluster, plan: Plan) -> tuple[Plan, list[tuple[s
 
     async def checked(decision: Decision) -> Decision:
         record = decision.item.record
-        if record is None or decision.remark or announce(decision, plan.owner) is None:
+        if record is None or decision.metadata_only or announce(decision, plan.owner) is None:
             return decision
         if record.reason == Reason.UNAVAILABLE:
             return decision  # a dry run would hang too

@@ -11,8 +11,9 @@ from apis.meta import Manifest, Ref
 from apis.problems import Conflict, Forbidden, Rejected, Stale
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.planning.live import read_metadata, resource_of
-from policy.plan.decide import Decision, Owner, to_apply
+from policy.plan.decide import Decision, Owner
 from policy.plan.ownership.precedence import is_restricted, unyielding
+from policy.plan.writing.apply_body import to_apply
 from policy.plan.writing.overrides import concerns_exception, with_exception
 from policy.plan.writing.write_options import (
     PreparedApply,

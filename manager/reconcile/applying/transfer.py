@@ -41,7 +41,7 @@ async def inherit(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
         return decision
 
     check_unchanged(decision, found)
-    if not decision.remark:
+    if not decision.metadata_only:
         await planned.dry_run()
     return await patch(cluster, owner, replace(decision, has_inherited=True), operations) or decision
 

@@ -36,7 +36,7 @@ class LiveReader:
     index: TargetIndex
     exists: Callable[[str], bool]
     created_by: CreatedBy
-    kin: frozenset[str]  # the field manager prefixes (`Holding.house`) of related parents (`Kind.kin`)
+    related: frozenset[str]  # the field manager prefixes (`Holding.house`) of related parents (`Kind.kin`)
     optimistic: bool = True
     argument: str = ""  # `Parent.argument`
     _absent: "dict[str, asyncio.Task[bool]]" = field(default_factory=dict, init=False)  # for uncached namespaces
@@ -119,18 +119,18 @@ class LiveReader:
         """Whether the target's namespace is terminating. Nothing is written or deleted there."""
         return bool(key.namespace) and terminating(self.tenancy.namespaces.get(key.namespace))
 
-    def held(self, live: Live | None, manager: str) -> tuple[Holding, ...]:
+    def other_parents(self, live: Live | None, manager: str) -> tuple[Holding, ...]:
         """The other existing parents that own this object, according to its managedFields."""
         holdings = live.holdings if live else ()
         return tuple([hold for hold in holdings if hold.manager != manager and may_exist(hold.manager, self.exists)])
 
-    async def is_kin(self, desired: Desired, held: tuple[Holding, ...], offered_by: tuple[str, ...] = ()) -> bool:
-        """Whether a related or an offering parent created this object. Both its label and its record must confirm that."""
-        for hold in held:
-            labelled = (hold.house in self.kin or hold.manager in offered_by) and hold.mark == "created"
+    async def creator(self, desired: Desired, holdings: tuple[Holding, ...], offered_by: tuple[str, ...] = ()) -> Holding | None:
+        """A related or an offering parent that has created an object. Both its label and its record must confirm that."""
+        for hold in holdings:
+            labelled = (hold.house in self.related or hold.manager in offered_by) and hold.mark == "created"
             if labelled and await self.created_by(hold.parent, desired.key):
-                return True
-        return False
+                return hold
+        return None
 
 
 async def read_metadata(reader: ClusterReader, resource: Resource, key: Key, actor: Actor | None) -> Manifest | None:

@@ -23,7 +23,8 @@ from policy.plan.decide import Item
 from policy.plan.former_hooks import sparing_hooks
 from policy.plan.messages.denials import rbac_argument
 from policy.plan.ownership.exceptions import with_overrides
-from policy.plan.ownership.precedence import possible_kin
+from policy.plan.ownership.peers import Peer, Proof
+from policy.plan.ownership.precedence import possibly_joinable
 from policy.plan.ownership.provenance import without_unproven
 from policy.plan.ownership.ranking import ranked
 from policy.plan.ownership.restored_instances import earlier_instance, may_be_restored
@@ -99,7 +100,7 @@ def _is_requested(record: Record, request: PlanRequest, plan_ctx: PlanContext) -
 
 
 def _live_reader(plan_ctx: PlanContext, parent: Parent, actor: Actor) -> LiveReader:
-    kin = frozenset(kind.house for kind in parents(EVERY) if kind.kin == parent.kind.kin)
+    related = frozenset(kind.house for kind in parents(EVERY) if kind.kin == parent.kind.kin)
     return LiveReader(
         plan_ctx.reader,
         actor,
@@ -107,7 +108,7 @@ def _live_reader(plan_ctx: PlanContext, parent: Parent, actor: Actor) -> LiveRea
         plan_ctx.index,
         plan_ctx.exists,
         plan_ctx.created_by,
-        kin,
+        related,
         plan_ctx.optimistic,
         rbac_argument(parent, plan_ctx.rbac_options),
     )
@@ -209,19 +210,20 @@ async def _item(
     except Problem as problem:
         condition = await live_reader.explain(problem)
     live = live and without_unproven(live, target.key, record, parent)
-    held = live_reader.held(live, parent.manager)
+    peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
     going = live_reader.place_is_going(target.key)
-    item = Item(target.key, target, live, record, condition, held=held, namespace_terminating=going)
+    item = Item(target.key, target, live, record, condition, peers=peers, namespace_terminating=going)
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
     item = with_overrides(item, parent, plan_ctx.parent_of, request.now)
     item = await with_succession(plan_ctx, parent, item, request.now)
     item = await with_eviction(plan_ctx, parent, item)
     if may_be_returning(item) and (orphans := orphans_of(parent)):
         return await _with_return(live_reader, item, target, orphans)
-    if not item.held or live is None or live.held_by(parent.manager) is not None:
+    if not item.managed_by or live is None or live.held_by(parent.manager) is not None:
         return item
     offered_by = item.offered_by if parent.traits.has_groups else ()  # an instance adopts the object of any other parent
-    return replace(item, kin=await live_reader.is_kin(target, possible_kin(item), offered_by))
+    creator = await live_reader.creator(target, possibly_joinable(item), offered_by)
+    return item if creator is None else item.with_proof(Proof.JOINABLE, creator)
 
 
 async def _with_return(live_reader: LiveReader, item: Item, target: Desired, orphans: Sequence[str]) -> Item:
@@ -232,7 +234,7 @@ async def _with_return(live_reader: LiveReader, item: Item, target: Desired, orp
         return replace(item, condition=await live_reader.explain(problem))
     if found is None or orphan_digest(found) not in orphans:
         return item
-    return replace(item, live=observe(found), returning=True)
+    return replace(item, live=observe(found), is_own_orphan=True)
 
 
 async def _unrendered_item(
@@ -247,9 +249,9 @@ async def _unrendered_item(
         except Problem as problem:
             known = known and problem.reason == Reason.KIND_UNKNOWN
             unit_problem = await live_reader.explain(problem)
-    held = live_reader.held(live, parent.manager)
+    peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
     going = live_reader.place_is_going(record.key)
-    item = Item(record.key, None, live, record, unit_problem or True, known=known, held=held, namespace_terminating=going)
+    item = Item(record.key, None, live, record, unit_problem or True, known=known, peers=peers, namespace_terminating=going)
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
     item = with_overrides(item, parent, plan_ctx.parent_of, request.now)
     return await with_eviction(plan_ctx, parent, item)

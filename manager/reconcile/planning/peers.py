@@ -73,7 +73,7 @@ class Peers:
         """The subjects of bindings, without the people whom an equal or superior parent of a binding may name."""
         by_parent: dict[str, set[Key]] = {}
         for key in subjects:
-            for hold in set(items[key].held).difference(items[key].below):
+            for hold in set(items[key].managed_by).difference(items[key].lower):
                 by_parent.setdefault(hold.parent, set()).add(key)
 
         result = dict(subjects)
@@ -121,7 +121,7 @@ class Peers:
     async def _unpermitted_claims(self, owner: Owner, decision: Decision) -> list[Claim]:
         """The other parents of a shared object, if none of them is known to be able to create it."""
         barred = []
-        for hold in decision.item.held:
+        for hold in decision.item.managed_by:
             other = self._plan_ctx.parent_of(hold.parent)
             if other is None or (permitted := await self._may_create(other, owner, decision)):
                 return []
@@ -174,7 +174,7 @@ class Peers:
             if desired.lineage.via in removals and not has_data(removals[key].item.record):
                 continue  # the other parent copies it from a target that is removed too
             has_joined = (
-                kin and not desired.policy.condition and any(hold.parent == other.uid for hold in removals[key].item.held)
+                kin and not desired.policy.condition and any(hold.parent == other.uid for hold in removals[key].item.managed_by)
             )
             if desired.policy.condition not in idle and (has_joined or _can_join(desired, removals[key], kin=kin)):
                 keys.append(key)
@@ -300,13 +300,13 @@ def _targets_to_compare(items: list[Item]) -> dict[str, dict[Key, Desired]]:
     for item in items:
         desired = item.desired
         record = item.record
-        if not (item.held and desired and record):
+        if not (item.managed_by and desired and record):
             continue
         if item.condition is not True or desired.policy.force:
             continue
         is_in_conflict = record.reason == Reason.FIELD_TAKEN
-        for hold in item.held:
-            is_changing = record.payload != desired.digest and hold not in item.below
+        for hold in item.managed_by:
+            is_changing = record.payload != desired.digest and hold not in item.lower
             if is_in_conflict or is_changing:
                 shared.setdefault(hold.parent, {})[item.key] = desired
     return shared

@@ -92,7 +92,7 @@ async def judge_access(
 ) -> tuple[dict[Key, Verdict], list[Key]]:
     """The verdict on each binding, and the bindings whose verdict depends on another parent. It only reads."""
     items = {key: concerned[key].decision.item for key in subjects}
-    shared = [key for key, item in items.items() if item.held and rule.judge(concerned[key], subjects[key]) != Verdict()]
+    shared = [key for key, item in items.items() if item.managed_by and rule.judge(concerned[key], subjects[key]) != Verdict()]
     peers = Peers(plan_ctx, rule.inventory.parent, rule.now)
     own = subjects | await peers.without_granted({key: subjects[key] for key in shared}, items)
     return {key: rule.judge(concerned[key], found) for key, found in own.items()}, shared

@@ -42,7 +42,7 @@ def may_have_exceptions(key: Key, live: Live) -> bool:
 
 def with_overrides(item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Item:
     """The item with the exceptions of its object. A user can forge managedFields, so each permit's snapshot must agree."""
-    if not item.held or item.live is None or not may_have_exceptions(item.key, item.live):
+    if not item.managed_by or item.live is None or not may_have_exceptions(item.key, item.live):
         return item
     if parent.kind is not GLOBAL and not parent.traits.temporary:
         return item
@@ -62,7 +62,7 @@ def _with_protection(item: Item) -> Item:
 
 
 def _overrides(item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Iterator[Override]:
-    for hold in item.held:
+    for hold in item.managed_by:
         permit = parent_of(hold.parent)
         if permit is None or not permit.traits.temporary or (permit.is_local and not parent.is_local):
             continue

@@ -4,10 +4,9 @@ from apis.intent import Deletion
 from apis.meta import Manifest
 from policy.kube.contents import CRD
 from policy.plan.decision import Item, Owner
-from policy.plan.ownership.provenance import is_managed, was_created
+from policy.plan.ownership.provenance import was_created
 from policy.ssa.fields import at
 from policy.ssa.ownership import Live, controller_of, entry_of, reference_path
-from policy.ssa.payload import Desired
 from policy.ssa.retention import Retention
 
 
@@ -46,15 +45,6 @@ def own_controller(found: Manifest, owner: Owner) -> str:
 def former_controller(item: Item, found: Manifest, owner: Owner) -> str:
     """The `own_controller` that an orphan must lose: it is kept, or another parent manages it without that reference."""
     uid = own_controller(found, owner)
-    others = (entry_of(found, hold.manager) or {} for hold in item.held)
-    has_moved = bool(item.held) and all(at(fields, reference_path(uid)) is None for fields in others)
+    others = (entry_of(found, hold.manager) or {} for hold in item.managed_by)
+    has_moved = bool(item.managed_by) and all(at(fields, reference_path(uid)) is None for fields in others)
     return uid if has_moved or is_kept(item, owner) else ""
-
-
-def is_installed_by_another(item: Item, desired: Desired, live: Live, owner: Owner) -> bool:
-    """Whether a CRD from a chart's `crds/` folder exists without this instance. One from Template Operator is adopted."""
-    if not desired.write_options.crd_file or is_managed(item, owner):
-        return False
-    has_reference = live.controller == (desired.write_options.owner or {}).get("uid")
-    is_from_template_operator = not live.holdings and (has_reference or owner.finalizer in live.finalizers)
-    return not is_from_template_operator

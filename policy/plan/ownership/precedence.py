@@ -17,12 +17,12 @@ from policy.ssa.ownership import Holding, Live
 from policy.ssa.payload import Desired
 
 
-def possible_kin(item: Item) -> tuple[Holding, ...]:
+def possibly_joinable(item: Item) -> tuple[Holding, ...]:
     """The other parents whose object this one may join. The platform joins local parents only if they all offer it."""
-    local = [hold for hold in item.held if hold in item.below]
+    local = [hold for hold in item.managed_by if hold in item.lower]
     if all(hold.manager in item.offered_by for hold in local):
-        return item.held
-    return tuple(hold for hold in item.held if hold not in local)
+        return item.managed_by
+    return tuple(hold for hold in item.managed_by if hold not in local)
 
 
 def locks(hold: Holding, key: Key) -> bool:
@@ -32,7 +32,7 @@ def locks(hold: Holding, key: Key) -> bool:
 
 
 def _lockers(item: Item) -> list[Holding]:
-    return [hold for hold in item.guards if locks(hold, item.key)]
+    return [hold for hold in item.protected_by if locks(hold, item.key)]
 
 
 def unless_locked(decision: Decision, owner: Owner) -> Decision:
@@ -79,10 +79,10 @@ def is_restricted(owner: Owner, decision: Decision | None) -> bool:
     if not owner.local:
         return False
     if owner.temporary:
-        return decision is not None and decision.item.desired is not None and bool(decision.item.guards)
-    if decision is None or decision.item.guards:
+        return decision is not None and decision.item.desired is not None and bool(decision.item.protected_by)
+    if decision is None or decision.item.protected_by:
         return True
-    return not any(hold.manager in decision.item.offered_by for hold in decision.item.above)
+    return not any(hold.manager in decision.item.offered_by for hold in decision.item.higher)
 
 
 def unless_outlasting(decision: Decision) -> Decision:
@@ -97,7 +97,7 @@ def unless_outlasting(decision: Decision) -> Decision:
 def may_be_evicted(item: Item, parent: Parent) -> bool:
     """Whether the object is protected by a superior, and no longer names this parent. A user can forge both."""
     live = item.live
-    if live is None or not item.guards or live.held_by(parent.manager) is not None:
+    if live is None or not item.protected_by or live.held_by(parent.manager) is not None:
         return False
     return all(origin.parent != parent.uid for origin in live.origins)
 
@@ -112,7 +112,7 @@ def evicts(item: Item, desired: Desired) -> bool:
     """Whether an edit of a locked target with `creation: TakeOver` removes the local parents that share it."""
     policy = desired.policy
     record = item.record
-    if not item.below or record is None or item.staying:
+    if not item.lower or record is None or item.kept_by:
         return False
     if policy.creation is not Creation.TAKE_OVER or not policy.protect or policy.protection is Protection.FIELDS:
         return False
@@ -126,7 +126,7 @@ def overridden(item: Item, owner: Owner) -> list[str]:
     An unchanged conflict stays, so that an upgrade alone overwrites nothing. A permit must get its approved values at once.
     """
     stays = _has_unchanged_conflict(item) and not owner.temporary
-    return [] if stays else [hold.manager for hold in item.below]
+    return [] if stays else [hold.manager for hold in item.lower]
 
 
 def _has_unchanged_conflict(item: Item) -> bool:
@@ -141,10 +141,10 @@ def _conflicting_payload(record: Record) -> str:
 
 def sharing_note(item: Item, live: Live | None, owner: Owner) -> str:
     """Names the local parents that still have fields in an object which this parent has locked. "" if there are none."""
-    if not item.below or live is None or item.desired is None:
+    if not item.lower or live is None or item.desired is None:
         return ""
     mine = live.held_by(owner.manager)
-    sharing = [hold.title for hold in item.below if live.held_by(hold.manager) is not None]
+    sharing = [hold.title for hold in item.lower if live.held_by(hold.manager) is not None]
     if not sharing or mine is None or not locks(mine, item.key):
         return ""
 

@@ -7,7 +7,7 @@ from apis.meta import Key
 from apis.record import Record
 from policy.plan.decision import Item, Owner
 from policy.ssa.origin import Origin
-from policy.ssa.ownership import Live, field_manager
+from policy.ssa.ownership import Live
 
 
 def is_managed(item: Item, owner: Owner) -> bool:
@@ -56,7 +56,7 @@ def restored_origin(item: Item, owner: Owner) -> Origin | None:
         return next((origin for origin in named if origin.title and origin.parent != owner.parent), None)
 
     house = owner.manager.rpartition("/")[0]
-    others = {hold.parent for hold in live.holdings if hold in item.held or hold.house != house}
+    others = {hold.parent for hold in live.holdings if hold in item.managed_by or hold.house != house}
     return next((origin for origin in named if origin.title or origin.parent not in others), None)
 
 
@@ -72,23 +72,7 @@ def was_created(item: Item, owner: Owner) -> bool:
     return mine is not None and mine.mark == "created"
 
 
-def is_earlier_child(item: Item, live: Live, owner: Owner) -> bool:
-    """Whether the operator of a library's owner has created the object without Copyhold, and its takeover is not complete.
-
-    A reference that only the owner's own apply has set proves nothing: it may have merged into the object.
-    """
-    if live.controller != owner.parent or owner.traits.in_controller:
-        return False
-    taken = item.record is not None and item.record.created and bool(item.record.payload)
-    return not is_managed(item, owner) or (live.foreign_reference and not taken)
-
-
-def has_lost_ownership(live: Live, owner: Owner) -> bool:
-    """Whether a v2 target has lost both its finalizer and its proof of ownership. It must then not be deleted."""
-    return owner.traits.finalizes_targets and owner.finalizer not in live.finalizers and live.held_by(owner.manager) is None
-
-
-def is_taken_over(item: Item, owner: Owner) -> bool:
-    """Whether another existing parent manages the object with the same field manager, and does not offer it."""
-    manager = field_manager(owner.manager)
-    return any(field_manager(hold.manager) == manager for hold in item.held if hold.manager not in item.offered_by)
+def deleted_parents(item: Item, live: Live, owner: Owner) -> set[str]:
+    """The UIDs of the parents that the object names, except those that exist and manage it, or that have to yield it."""
+    named = {hold.parent for hold in live.holdings} | {origin.parent for origin in live.origins if origin.is_about(item.key)}
+    return named - {owner.parent, *(hold.parent for hold in (*item.managed_by, *item.lower))}

@@ -1,6 +1,6 @@
 """Ranks the other parents of an object. A parent is *local* if a tenant can write it; all others belong to the platform.
 
-| This parent | `Item.above`: it never overwrites their fields | `Item.below`: it overwrites their fields |
+| This parent | Higher: it never overwrites their fields | Lower: it overwrites their fields |
 | --- | --- | --- |
 | platform | none | the local parents |
 | local | the platform; a strict Template; a permit that has created the object; the protecting parents of another Tenant | none |
@@ -17,6 +17,7 @@ from apis.intent import Identity
 from apis.kind import EVERY, Parent, parents
 from apis.meta import text_at
 from policy.plan.decision import Item
+from policy.plan.ownership.peers import Peer, Precedence
 from policy.ssa.ownership import MANAGER_PREFIX, Holding
 from policy.tenancy import Tenancy
 
@@ -24,21 +25,26 @@ ParentOf = Callable[[str], Parent | None]
 
 
 def ranked(item: Item, parent: Parent, account: Identity, parent_of: ParentOf, world: Tenancy) -> Item:
-    """The item, with the other parents that take precedence over this one, or over which it takes precedence."""
+    """The item with ranked peers, including deleted parents. Its peers must be the existing ones."""
     holdings = item.live.others(parent.manager) if item.live else ()
     if not holdings:
         return item
-    others = [hold for hold in holdings if not _is_forged(hold, parent, parent_of(hold.parent))]
-    item = replace(item, held=tuple(hold for hold in item.held if hold in others))
+    peers = []
+    for hold in holdings:
+        other = parent_of(hold.parent)
+        if _is_forged(hold, parent, other):
+            continue
+        precedence = _precedence(hold, item, parent, account, other, world)
+        titled = hold if precedence is Precedence.EQUAL else replace(hold, title=_title(hold, other, parent, world))
+        peers.append(Peer(titled, hold in item.managed_by, precedence))
+    return replace(item, peers=tuple(peers))
 
-    def titled(hold: Holding) -> Holding:
-        return replace(hold, title=_title(hold, parent_of(hold.parent), parent, world))
 
+def _precedence(hold: Holding, item: Item, parent: Parent, account: Identity, other: Parent | None, world: Tenancy) -> Precedence:
     if not parent.is_local:
-        return replace(item, below=tuple(titled(hold) for hold in others if _is_local(hold, parent_of(hold.parent))))
-    rivals = (hold for hold in others if not _is_local_permit_of(account, parent_of(hold.parent)))
-    above = (hold for hold in rivals if _is_above(hold, item, parent, parent_of(hold.parent), world))
-    return replace(item, above=tuple(map(titled, above)))
+        return Precedence.LOWER if _is_local(hold, other) else Precedence.EQUAL
+    is_higher = not _is_local_permit_of(account, other) and _is_higher(hold, item, parent, other, world)
+    return Precedence.HIGHER if is_higher else Precedence.EQUAL
 
 
 def _is_forged(hold: Holding, parent: Parent, other: Parent | None) -> bool:
@@ -63,11 +69,11 @@ def _is_local_permit_of(account: Identity, other: Parent | None) -> bool:
     return account == Identity(*(text_at(other.status, "request", "impersonation", field) for field in ("namespace", "name")))
 
 
-def _is_above(hold: Holding, item: Item, parent: Parent, other: Parent | None, world: Tenancy) -> bool:
+def _is_higher(hold: Holding, item: Item, parent: Parent, other: Parent | None, world: Tenancy) -> bool:
     """Whether another parent takes precedence over a local one. The protection of a deleted parent stays in force."""
     if not _is_local(hold, other):
-        return hold.protects or hold in item.held
-    if not hold.protects or hold not in item.held:
+        return hold.protects or hold in item.managed_by
+    if not hold.protects or hold not in item.managed_by:
         return False
     if not hold.manager.startswith(MANAGER_PREFIX):  # the instance of a strict Template
         return True

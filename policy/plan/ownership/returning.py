@@ -33,7 +33,7 @@ def may_return(decision: Decision, owner: Owner) -> bool:
         return False
     mine = item.live.held_by(owner.manager)  # None if a crash has interrupted the orphaning
     has_drifted = mine is not None and mine.fields != item.record.fields
-    is_own = decision.created and not item.held and not has_drifted
+    is_own = decision.created and not item.managed_by and not has_drifted
     return decision.verb == Verb.ORPHAN and is_own and owner.traits.has_groups and owner.traits.in_controller
 
 

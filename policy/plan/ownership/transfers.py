@@ -34,9 +34,9 @@ def may_inherit(decision: Decision, owner: Owner) -> bool:
 
 def _overrides(decision: Decision, owner: Owner) -> bool:
     """Whether the update of a target may have to take fields from local parents, or from co-owners of protected fields."""
-    if decision.verb != Verb.APPLY or decision.remark:
+    if decision.verb != Verb.APPLY or decision.metadata_only:
         return False
-    return bool(decision.item.below) or _co_owned_holding(decision, owner) is not None
+    return bool(decision.item.lower) or _co_owned_holding(decision, owner) is not None
 
 
 def _co_owned_holding(decision: Decision, owner: Owner) -> Holding | None:
@@ -70,12 +70,12 @@ def _completes(decision: Decision, owner: Owner) -> bool:
     item = decision.item
     if item.live is None or item.record is None or item.desired is None or not item.live.writers:
         return False
-    is_edit = not decision.remark and item.record.payload not in ("", item.desired.digest)
+    is_edit = not decision.metadata_only and item.record.payload not in ("", item.desired.digest)
     return is_edit and decision.created and owner.traits.has_groups and bool(unfinished(item, item.live))
 
 
 def _repeats(decision: Decision) -> bool:
-    return decision.source.policy.creation is Creation.TAKE_OVER and not decision.remark
+    return decision.source.policy.creation is Creation.TAKE_OVER and not decision.metadata_only
 
 
 def needs_unowned(decision: Decision, owner: Owner, found: Manifest) -> bool:
@@ -83,7 +83,7 @@ def needs_unowned(decision: Decision, owner: Owner, found: Manifest) -> bool:
     desired = decision.item.desired
     if desired is None or decision.reason != Reason.TAKE_OVER:
         return False
-    return decision.item.returning or TakeOver(found, desired, owner.manager).needs_unowned()
+    return decision.item.is_own_orphan or TakeOver(found, desired, owner.manager).needs_unowned()
 
 
 def after_transfer(
@@ -98,9 +98,9 @@ def after_transfer(
         previous |= transfer.previous
 
     item = decision.item
-    if item.desired is None or not item.below or decision.reason != Reason.TAKE_OVER:
+    if item.desired is None or not item.lower or decision.reason != Reason.TAKE_OVER:
         return after, previous
-    after, managers = evicted(after, item.desired, owner.manager, [hold.manager for hold in item.below])
+    after, managers = evicted(after, item.desired, owner.manager, [hold.manager for hold in item.lower])
     return after, previous | managers
 
 
@@ -109,7 +109,7 @@ def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Field
     assert item.desired is not None  # noqa: S101 - only desired targets are applied
     take_over = TakeOver(found, item.desired, owner.manager)
     if decision.reason == Reason.TAKE_OVER:
-        yield take_over.back(unowned) if item.returning else take_over.first(unowned, author=_local_author(item))
+        yield take_over.back(unowned) if item.is_own_orphan else take_over.first(unowned, author=_local_author(item))
     elif _completes(decision, owner):
         yield take_over.completing(previous_roles(item))
     elif _repeats(decision):
@@ -128,7 +128,7 @@ def _overriding_transfers(decision: Decision, desired: Desired, owner: Owner, fo
     if local := overridden(item, owner):
         yield over_local_parents(found, desired, owner.manager, local, created=decision.created)
     if mine := _co_owned_holding(decision, owner):
-        parents = [hold.manager for hold in (*item.held, *item.above, *item.below)]
+        parents = [hold.manager for hold in (*item.managed_by, *item.higher, *item.lower)]
         if decision.created:
             yield over_co_owners(found, desired, owner.manager, parents, locked=locks(mine, item.key))
         else:
@@ -138,7 +138,7 @@ def _overriding_transfers(decision: Decision, desired: Desired, owner: Owner, fo
 def _local_author(item: Item) -> str:
     """The local parent that counts as the previous writer, unless the object is older than its parents."""
     is_created = item.live is not None and any(hold.mark == "created" for hold in item.live.holdings)
-    return item.below[0].title if item.below and is_created else ""
+    return item.lower[0].title if item.lower and is_created else ""
 
 
 def predicted_note(decision: Decision, after: Manifest) -> str:

@@ -134,7 +134,7 @@ def is_detour(item: Item, manager: str) -> bool:
     """Whether another parent already copies the same original to this target. Two detours would feed each other."""
     if item.desired is None or item.live is None or item.offered_by or item.live.held_by(manager) is not None:
         return False
-    return any(hold.lineage in item.desired.lineage.siblings for hold in item.held)
+    return any(hold.lineage in item.desired.lineage.siblings for hold in item.managed_by)
 
 
 def detour_finding(place: str, target: Key) -> Finding:

@@ -181,8 +181,8 @@ def removals_before_end(item: Item, owner: Owner, found: Manifest) -> list[Manif
 
 def _is_guarded(item: Item, owner: Owner, mine: Holding) -> bool:
     """Whether a user could have got the permit's fields only by applying their present values."""
-    return mine.protects or (not owner.local and any(hold.protects for hold in item.held))
+    return mine.protects or (not owner.local and any(hold.protects for hold in item.managed_by))
 
 
 def _other_parents(item: Item) -> tuple[Holding, ...]:
-    return (*item.held, *item.above)
+    return (*item.managed_by, *item.higher)

@@ -15,7 +15,7 @@ from policy.plan.messages.failures import some
 def may_recreate(decision: Decision, owner: Owner) -> bool:
     """Whether `policy.recreate` can apply: the parent created the object, and no policy, parent or cluster needs it."""
     item = decision.item
-    needed = bool(item.staying) or belongs_to_cluster(item.key, owner.controller_namespace) or is_orphaning(decision)
+    needed = bool(item.kept_by) or belongs_to_cluster(item.key, owner.controller_namespace) or is_orphaning(decision)
     return owner.recreates and item.live is not None and decision.created and not needed
 
 

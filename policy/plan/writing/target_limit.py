@@ -16,7 +16,7 @@ def admitted(records: RecordIndex) -> int:
 
 def new_targets(plan: Plan) -> list[Decision]:
     """The writes to targets that do not count yet. The object of another parent is not new, and must be able to move."""
-    unshared = (write for write in plan.writes if not write.item.held)
+    unshared = (write for write in plan.writes if not write.item.managed_by)
     return [write for write in unshared if write.item.record is None or write.item.record.reason == Reason.TARGET_LIMIT_REACHED]
 
 

@@ -23,7 +23,8 @@ from apis.reasons import Reason
 from apis.stakater.marks import HELM_RESOURCE_POLICY
 from apis.values import value_class
 from policy.kube import velero
-from policy.plan.decide import Decision, Owner, Verb, to_apply
+from policy.plan.decide import Decision, Owner, Verb
+from policy.plan.writing.apply_body import to_apply
 from policy.ssa.dropped import data_fields, unshared
 from policy.ssa.entries import UNKNOWN, Entries, pinned, reclaimed, replacing
 from policy.ssa.field_sets import as_tree, fields_of

@@ -340,7 +340,7 @@ OUTCOMES = [
     pytest.param(sheet(target(Verb.SKIP, Reason.TERMINATING)), "skipped", 0, id="terminating"),
     pytest.param(sheet(target(Verb.SKIP, Reason.ABSENT)), "skipped", 0, id="absent"),
     pytest.param(
-        sheet(target(Verb.SKIP, Reason.CONDITION_NOT_MET, remark=True)), "apply", 2, id="only Copyhold's metadata changes"
+        sheet(target(Verb.SKIP, Reason.CONDITION_NOT_MET, metadata_only=True)), "apply", 2, id="only Copyhold's metadata changes"
     ),
     pytest.param(sheet(target(Verb.CREATE, Reason.MISSING)), "create", 2, id="create"),
     pytest.param(sheet(target(Verb.ADOPT, Reason.FOREIGN)), "adopt", 2, id="adopt"),

@@ -72,7 +72,7 @@ def sight(reads: Reads, *seen: Manifest, optimistic: bool = True, **rest: Any) -
 
     about: dict[str, Any] = {"exists": lambda uid: uid != "uid-dead", "created_by": created_by, **rest}
     kin = frozenset({"copyhold.dev/globaltenantresource", "copyhold.dev/tenantresource"})
-    return LiveReader(cast(ClusterReader, reads), ACTOR, Tenancy({}, SPACES), index, kin=kin, optimistic=optimistic, **about)
+    return LiveReader(cast(ClusterReader, reads), ACTOR, Tenancy({}, SPACES), index, related=kin, optimistic=optimistic, **about)
 
 
 # Metadata.
@@ -244,8 +244,8 @@ async def test_forbidden_body_is_an_error() -> None:
 
 def test_deleted_parents_and_the_parent_itself_are_not_other_owners() -> None:
     there = live(hold(), hold(OTHER), hold("uid-dead"))
-    assert sight(Reads()).held(there, MANAGER) == (hold(OTHER),)
-    assert sight(Reads()).held(None, MANAGER) == ()
+    assert sight(Reads()).other_parents(there, MANAGER) == (hold(OTHER),)
+    assert sight(Reads()).other_parents(None, MANAGER) == ()
 
 
 @pytest.mark.parametrize(
@@ -264,7 +264,7 @@ def test_deleted_parents_and_the_parent_itself_are_not_other_owners() -> None:
 )
 async def test_another_creator_needs_both_the_ownership_proof_and_a_record(held: list[Any], kin: bool, reason: str) -> None:
     """The label can be copied, and the record can be outdated."""
-    assert await sight(Reads()).is_kin(WANT, tuple(held)) is kin, reason
+    assert (await sight(Reads()).creator(WANT, tuple(held)) is not None) is kin, reason
 
 
 @pytest.mark.parametrize(("namespace", "going"), [("going", True), ("solar-dev", False), ("gone", False), ("", False)])

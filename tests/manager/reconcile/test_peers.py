@@ -34,7 +34,7 @@ def peers(scene, **fields):
 
 async def revoked(scene, *sharing):
     """The subjects that may be removed from the bindings `one` and `two`."""
-    items = {target.key: item(target, held=tuple(map(hold, sharing))) for target in (binding("one"), binding("two"))}
+    items = {target.key: item(target, managed_by=tuple(map(hold, sharing))) for target in (binding("one"), binding("two"))}
     return list((await peers(scene).without_granted(dict.fromkeys(items, WITHDRAWN), items)).values())
 
 
@@ -69,11 +69,13 @@ async def test_an_apply_without_force_is_compared_with_each_active_parent(scene,
     held = tuple(map(hold, scene.cached))
     forced = want("forced", force=True)
     skipped = [
-        item(want("new"), held=held),
-        item(None, None, record(want("old")), held=held),
-        item(forced, None, record(forced), held=held),
+        item(want("new"), managed_by=held),
+        item(None, None, record(want("old")), managed_by=held),
+        item(forced, None, record(forced), managed_by=held),
     ]
-    *_, found = await peers(scene).compare([*skipped, item(desired, None, record(payload="old"), condition=condition, held=held)])
+    *_, found = await peers(scene).compare(
+        [*skipped, item(desired, None, record(payload="old"), condition=condition, managed_by=held)]
+    )
     assert dict(found.desired.peers) == {other.manager: () for other in active if compared}
 
 

@@ -71,7 +71,7 @@ def other(*groups, **fields):
 
 def removal(scene, *sharing):
     found = observe(scene.add_target(MAP, parent(), *sharing))
-    return Plan(OWNER, (decide(item(None, found, record(), held=found.others(OWNER.manager)), OWNER),))
+    return Plan(OWNER, (decide(item(None, found, record(), managed_by=found.others(OWNER.manager)), OWNER),))
 
 
 async def claims(scene, *sharing):
@@ -163,7 +163,7 @@ def test_a_target_is_kept_only_for_a_parent_that_can_take_it_over(desired, contr
 )
 async def test_a_shared_target_is_compared_with_its_other_parents_after_a_change_or_a_conflict(scene, fields, compared):
     peer = scene.add_parent(other())
-    shared = item(MAP, live(hold()), record(**fields), held=(hold("deleted"), hold(OTHER)))
+    shared = item(MAP, live(hold()), record(**fields), managed_by=(hold("deleted"), hold(OTHER)))
     _, found = await Peers(scene.plan_ctx, parent(), NOW).compare([item(want("unshared")), shared])
     assert found.desired.peers == (((peer.manager, ()),) if compared else ())
 
@@ -171,7 +171,8 @@ async def test_a_shared_target_is_compared_with_its_other_parents_after_a_change
 async def test_a_parent_with_another_condition_does_not_count_as_agreeing(scene):
     scene.add_parent(other(group(config_map("generated"), policy={"condition": "object == null"}), group(SETTINGS)))
     shared = [
-        item(target, live(hold()), record(target, payload="old"), held=(hold(OTHER),)) for target in (want("generated"), MAP)
+        item(target, live(hold()), record(target, payload="old"), managed_by=(hold(OTHER),))
+        for target in (want("generated"), MAP)
     ]
     compared = await Peers(scene.plan_ctx, parent(), NOW).compare(shared)
     assert [bool(target.desired.peers) for target in compared] == [False, True]

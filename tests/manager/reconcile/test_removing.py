@@ -15,6 +15,7 @@ from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.actions.removing import orphan, release, remove
 from manager.reconcile.applying.writing import _resolve_rejection
 from policy.plan.decide import Decision, Verb
+from policy.plan.ownership.peers import Proof
 from policy.ssa.ownership import observe
 from policy.ssa.payload import payload
 from tests.support.build import INSTANCE, ME, OTHER, OWNER, hold, item, parent, record, want
@@ -116,7 +117,8 @@ async def test_a_target_with_merged_lists_is_not_released_without_a_read(scene):
 @pytest.mark.parametrize(("successor", "verb"), [(False, "patch"), (True, "delete")])
 async def test_an_invalid_release_deletes_only_the_target_that_a_permit_leaves_to_its_successor(scene, successor, verb):
     scene.cluster.problems["apply"] = IMMUTABLE
-    await perform(scene, release, scene.add_target(MAP, parent()), successor=successor)
+    facts = {"managed_by": (hold(OTHER),), "proof": Proof.SUCCESSOR} if successor else {}
+    await perform(scene, release, scene.add_target(MAP, parent()), **facts)
     assert scene.cluster.sent == [(verb, ACCOUNT, ME)]
 
 
@@ -161,9 +163,9 @@ async def test_a_create_after_the_lease_is_undone_unless_the_target_has_changed(
     assert outcome.record.pending
 
 
-async def recreate(scene, desired, *, problem=IMMUTABLE, created=True, held=(), change=None, **metadata):
+async def recreate(scene, desired, *, problem=IMMUTABLE, created=True, managed_by=(), change=None, **metadata):
     live = observe(scene.add_target(desired, parent(), **metadata))
-    target = item(desired, live, record(desired, change=change), held=held)
+    target = item(desired, live, record(desired, change=change), managed_by=managed_by)
     return await _resolve_rejection(scene.cluster, TITLED, Decision(target, Verb.APPLY, Reason.CHANGED, created=created), problem)
 
 
@@ -181,7 +183,7 @@ async def test_recreate_deletes_after_a_dry_run_of_the_new_object(scene):
     [
         pytest.param(want(), {}, id="not requested"),
         pytest.param(want(recreate=True), {"created": False}, id="adopted"),
-        pytest.param(want(recreate=True), {"held": (hold(OTHER),)}, id="shared"),
+        pytest.param(want(recreate=True), {"managed_by": (hold(OTHER),)}, id="shared"),
         pytest.param(want("kube-root-ca.crt", recreate=True), {}, id="needed by the cluster"),
         pytest.param(want(recreate=True), {"problem": Rejected("invalid", frozenset())}, id="not immutable"),
     ],
@@ -262,7 +264,7 @@ async def test_a_release_leaves_permanent_content_to_a_parent_that_has_recorded_
     planned["metadata"]["managedFields"][0]["fieldsV1"]["f:data"] = {"f:a": {}}
     if recorded:
         scene.created.add((OTHER, MAP.key))
-    shared = item(None, observe(planned), record(target), held=(hold(OTHER, "created" if labelled else "adopted"),))
+    shared = item(None, observe(planned), record(target), managed_by=(hold(OTHER, "created" if labelled else "adopted"),))
     options = ExecuteOptions(scene.cluster, lambda: NOW, created_by=scene.plan_ctx.created_by)
     await release(options, OWNER, Decision(shared, Verb.RELEASE, Reason.HELD_BY_ANOTHER))
     fields = {entry["manager"]: entry["fieldsV1"] for entry in scene.read(MAP)["metadata"]["managedFields"]}

@@ -35,9 +35,9 @@ async def test_a_target_is_offered_only_to_the_heir_that_its_record_names(scene,
     other = scene.add_peer(OTHER, status={"heirs": heirs})
     scene.inventories[OTHER] = records
     held = hold("deleted"), hold("sharing"), hold(OTHER)
-    target = item(desired, live(*held), held=held)
+    target = item(desired, live(*held), managed_by=held)
     found = await with_succession(scene.plan_ctx, parent(), target, NOW)
-    assert found == replace(target, offered_by=(other.manager,) if offered else ())
+    assert (found.managed_by, found.offered_by) == (held, (other.manager,) if offered else ())
 
 
 @pytest.mark.parametrize(
@@ -57,5 +57,5 @@ async def test_a_follow_up_permit_shares_the_target_of_its_predecessor_despite_a
     scene, extends, facts, condition
 ):
     scene.add_parent(permit("first"))
-    target = replace(item(MAP, live(FIRST), condition=False, held=(hold("deleted"), FIRST)), **facts)
+    target = replace(item(MAP, live(FIRST), condition=False, managed_by=(hold("deleted"), FIRST)), **facts)
     assert await with_succession(scene.plan_ctx, permit(ME, extends=extends), target, NOW) == replace(target, condition=condition)

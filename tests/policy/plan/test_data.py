@@ -200,7 +200,7 @@ def test_the_inventory_stores_what_is_at_stake():
     ],
 )
 def test_protected_data_gets_a_label_if_another_parent_could_delete_it(recorded, mark, labelled):
-    leaving = decide(item(None, live(hold()), recorded, held=(hold(OTHER, mark),)), OWNER)
+    leaving = decide(item(None, live(hold()), recorded, managed_by=(hold(OTHER, mark),)), OWNER)
     assert after_gates(Plan(OWNER, (leaving,))) == replace(leaving, labels_orphan=labelled)
 
 

@@ -1,19 +1,23 @@
-"""The planner's decision table: every documented row has a test case."""
+"""The planner's decision table: it is complete, each cell can be reached, and each case has its reason."""
 
-import re
 from dataclasses import replace
+from pkgutil import resolve_name
 from typing import Any
 
 import pytest
 
-from apis.intent import WriteOptions
+from apis.intent import Creation, WriteOptions
 from apis.problems import Blocked, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from apis.stakater.marks import OUTPUT_FINALIZER
+from apis.traits import LIBRARY_OWNER, PERMIT, RESOURCE, V1_INSTANCE, V2_INSTANCE, Traits
 from manager.reconcile.applying.executor import ACTIONS
-from policy.plan import decide as table
-from policy.plan.decide import PRUNES, WRITES, Decision, Item, Owner, Verb, conflict_basis, decide
+from policy.plan.decide import PRUNES, TABLE, WRITES, Decision, Item, Owner, Row, Verb, column_of, decide
+from policy.plan.hooks import PlanHooks
+from policy.plan.ownership.peers import Proof
+from policy.plan.ownership.relation import Relation, relation_of
+from policy.plan.writing.conflicts import conflict_basis
 from policy.ssa.origin import Origin
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
@@ -34,31 +38,6 @@ INSTANCE_HOLD = hold(house=SHARED_MANAGER)
 ANOTHER_HOLD = hold(OTHER, house=SHARED_MANAGER)
 LINGERING = live(INSTANCE_HOLD, terminating=True, finalizers=(OUTPUT_FINALIZER,))
 
-FALSE = "yes, condition false | any | any"
-ABSENT = "yes | no | -"
-FOREIGN = "yes | yes | no"
-MANAGED = "yes | yes | yes"
-ORPHAN = "no, Orphan | yes | yes"
-CREATED = "no | yes | yes, created"
-WAS_ADOPTED = "no | yes | yes, adopted"
-REPLACED = "no | yes | not any more"
-GONE = "no | no | -"
-UNKNOWN = "not known | any | any"
-ANOTHERS = "yes | yes | by another existing parent with the same field manager"
-FINALIZING = "any | terminating, with this parent's finalizer | yes"
-KEPT = "no | yes, with an annotation that keeps it | yes, by an instance"
-INSTALLED = "yes, from a chart's `crds/` | yes | no"
-LEFT_TO_OTHERS = "no | terminating, with other finalizers only | yes, by a v2 instance"
-RESTORED = "yes | yes | restored"
-INHERITED = "yes | yes | by the Capsule replication that this parent replaces"
-OFFERED = "yes | yes | yes or by kin, and another parent offers it"
-TAKING = "yes, TakeOver | yes | no, or adopted"
-EARLIER_CHILD = "yes | yes | an earlier child of a library's owner"
-RESTORED_FALSE = "yes, condition false | yes | restored"
-LOCKED = "yes, in a local parent | yes, and the platform protects all of it | any"
-OFFERED_BY_TENANT = "yes, in a platform parent | yes | by local parents, who offer it"
-RIVAL = "yes, in a permit | yes, created by a permit outside its chain of follow-ups | no"
-
 # A restored object has a new UID, and its origin names an earlier parent with the same title.
 HEIR = replace(OWNER, title="GlobalTenantResource//baseline", controller_namespace="copyhold-system")
 ORIGIN = Origin("uid-dead", "ConfigMap./solar-dev/settings", created=True, title=HEIR.title)
@@ -70,9 +49,9 @@ def restored(origin: Origin = ORIGIN, **changes: Any) -> Live:
     return replace(live(uid="u2"), origins=(replace(origin, **changes),))
 
 
-def row(of: str, given_: Item, verb: Verb, reason: Reason, why: str, *, id: str, owner: Owner = OWNER, **more: bool) -> Any:
-    """One case of a table row: the input, the expected decision, and why that decision is right."""
-    return pytest.param(of, given_, verb, reason, more, why, owner, id=id)
+def row(given_: Item, verb: Verb, reason: Reason, why: str, *, id: str, owner: Owner = OWNER, **more: bool) -> Any:
+    """One case: the input, the expected decision, and why that decision is right."""
+    return pytest.param(given_, verb, reason, more, why, owner, id=id)
 
 
 TAKER = want(creation="TakeOver")
@@ -82,25 +61,24 @@ LIBRARY = replace(OWNER, manager=f"copyhold.dev/example.com/database/{OWNER.pare
 CHILD = replace(THEIRS, controller=OWNER.parent, foreign_reference=True)
 MERGED_CHILD = replace(CHILD, holdings=(replace(hold(mark="adopted"), manager=LIBRARY.manager),))
 
-OFFER = {"held": (hold(OTHER),), "offered_by": (hold(OTHER).manager,)}
+OFFER = {"managed_by": (hold(OTHER),), "offered_by": (hold(OTHER).manager,)}
 
 GUARD = replace(hold(OTHER), protects=True)
-GUARDED = {"held": (GUARD,), "above": (GUARD,)}
+GUARDED = {"managed_by": (GUARD,), "higher": (GUARD,)}
 TENANTS = hold(OTHER, kind="tenantresource")
-OF_TENANT = {"held": (TENANTS,), "below": (TENANTS,)}
+OF_TENANT = {"managed_by": (TENANTS,), "lower": (TENANTS,)}
 
 ROWS = [
     row(
-        RIVAL,
-        replace(item(WANT, live(hold(OTHER))), kin=True, rival=hold(OTHER)),
+        item(WANT, live(hold(OTHER)), managed_by=(hold(OTHER),), proof=Proof.RIVAL).with_proof(Proof.JOINABLE, hold(OTHER)),
         Verb.CONFLICT,
         Reason.FOREIGN,
         "the end of either permit would delete the object of the other",
         id="the object of another permit",
+        owner=replace(OWNER, temporary=True),
     ),
     row(
-        "yes, Orphan | yes, unchanged since this parent orphaned it | no",
-        item(want(deletion="Orphan"), THEIRS, returning=True),
+        item(want(deletion="Orphan"), THEIRS, is_own_orphan=True),
         Verb.ADOPT,
         Reason.TAKE_OVER,
         "the object has only the content with which the parent left it",
@@ -108,55 +86,50 @@ ROWS = [
         created=True,
     ),
     *(
-        row(LOCKED, given_, Verb.CONFLICT, Reason.PROTECTED, "the tenant could not write it with kubectl", id=name)
+        row(given_, Verb.CONFLICT, Reason.PROTECTED, "the tenant could not write it with kubectl", id=name)
         for name, given_ in (
-            ("a locked object of kin", item(WANT, live(GUARD), kin=True, **GUARDED)),
+            ("a locked object of kin", item(WANT, live(GUARD), proof=Proof.JOINABLE, **GUARDED)),
             ("a locked object, Merge and force", item(want(creation="Merge", force=True), live(GUARD), **GUARDED)),
             ("a locked object, TakeOver", item(TAKER, live(GUARD), **GUARDED)),
             ("a locked object that is shared already", item(WANT, live(hold(), GUARD), record(), **GUARDED)),
         )
     ),
     row(
-        INSTALLED,
         item(want(write_options=WriteOptions(crd_file=True)), live()),
         Verb.SKIP,
         Reason.CONDITION_NOT_MET,
         "helm leaves such a CRD unchanged too",
         id="a CRD that exists already",
+        owner=INSTANCE,
     ),
     row(
-        OFFERED_BY_TENANT,
-        item(WANT, live(TENANTS), kin=True, offered_by=(TENANTS.manager,), **OF_TENANT),
+        item(WANT, live(TENANTS), proof=Proof.JOINABLE, offered_by=(TENANTS.manager,), **OF_TENANT),
         Verb.ADOPT,
         Reason.TAKE_OVER,
         "a tenant may have added fields with other clients, which a takeover removes or names",
         id="a tenant offers its object",
         created=True,
     ),
-    row(
-        FOREIGN, item(WANT, live(TENANTS), **OF_TENANT), Verb.CONFLICT, Reason.FOREIGN, "it is unmanaged", id="a tenant's object"
-    ),
-    row(
-        TAKING, item(TAKER, live(TENANTS), **OF_TENANT), Verb.ADOPT, Reason.TAKE_OVER, "it is unmanaged", id="taken from a tenant"
-    ),
+    row(item(WANT, live(TENANTS), **OF_TENANT), Verb.CONFLICT, Reason.FOREIGN, "it is unmanaged", id="a tenant's object"),
+    row(item(TAKER, live(TENANTS), **OF_TENANT), Verb.ADOPT, Reason.TAKE_OVER, "it is unmanaged", id="taken from a tenant"),
     *(
-        row(OFFERED, given_, Verb.APPLY, Reason.HANDED_OVER, "the other parent waits for that apply", id=name, created=True)
+        row(given_, Verb.APPLY, Reason.HANDED_OVER, "the other parent waits for that apply", id=name, created=True)
         for name, given_ in (
-            ("an offered object", item(WANT, live(hold(OTHER)), kin=True, **OFFER)),
+            ("an offered object", item(WANT, live(hold(OTHER)), proof=Proof.JOINABLE, **OFFER)),
             ("an offered object that is shared", item(WANT, live(hold(), hold(OTHER)), record(), **OFFER)),
         )
     ),
     *(
-        row(EARLIER_CHILD, given_, verb, reason, "the operator created it", id=name, owner=LIBRARY, created=True)
+        row(given_, verb, reason, "the operator created it", id=name, owner=LIBRARY, created=True)
         for name, given_, verb, reason in (
             ("an earlier child", item(WANT, CHILD), Verb.ADOPT, Reason.TAKE_OVER),
             ("a merged child", item(WANT, MERGED_CHILD, record(created=False)), Verb.APPLY, Reason.TAKE_OVER),
             ("a child, condition false", item(WANT, CHILD, condition=False), Verb.ADOPT, Reason.CONDITION_NOT_MET),
         )
     ),
-    row(FOREIGN, item(WANT, CHILD), Verb.CONFLICT, Reason.FOREIGN, "only a library adopts a child", id="a child of another kind"),
+    row(item(WANT, CHILD), Verb.CONFLICT, Reason.FOREIGN, "only a library adopts a child", id="a child of another kind"),
     *(
-        row(TAKING, given_, verb, Reason.TAKE_OVER, "no other parent manages it", id=name, created=True)
+        row(given_, verb, Reason.TAKE_OVER, "no other parent manages it", id=name, created=True)
         for name, given_, verb in (
             ("an unmanaged object is taken over", item(TAKER, THEIRS), Verb.ADOPT),
             ("an adopted object is taken over", item(TAKER, ADOPTED, record(created=False)), Verb.APPLY),
@@ -164,17 +137,19 @@ ROWS = [
         )
     ),
     *(
-        row(TAKING, given_, Verb.CONFLICT, Reason.FOREIGN, "Copyhold never takes an object from another parent", id=name)
+        row(given_, Verb.CONFLICT, Reason.FOREIGN, "Copyhold never takes an object from another parent", id=name)
         for name, given_ in (
-            ("another parent has adopted it", item(TAKER, live(ADOPTER), held=(ADOPTER,))),
-            ("both have adopted it", item(TAKER, live(hold(mark="adopted"), ADOPTER), record(created=False), held=(ADOPTER,))),
+            ("another parent has adopted it", item(TAKER, live(ADOPTER), managed_by=(ADOPTER,))),
+            (
+                "both have adopted it",
+                item(TAKER, live(hold(mark="adopted"), ADOPTER), record(created=False), managed_by=(ADOPTER,)),
+            ),
             ("it is restored before its parent", item(TAKER, restored())),
             ("Capsule replicates it", item(TAKER, replace(THEIRS, replications=("h",)))),
         )
     ),
     *(
         row(
-            INHERITED,
             item(wanted, replace(THEIRS, replications=("h",))),
             Verb.ADOPT,
             Reason.FOREIGN,
@@ -192,7 +167,6 @@ ROWS = [
     ),
     *(
         row(
-            RESTORED,
             item(WANT, there),
             Verb.APPLY,
             Reason.RESTORED,
@@ -208,7 +182,7 @@ ROWS = [
         )
     ),
     *(
-        row(FOREIGN, item(WANT, there), Verb.CONFLICT, Reason.FOREIGN, "the origin does not match", id=name, owner=owner)
+        row(item(WANT, there), Verb.CONFLICT, Reason.FOREIGN, "the origin does not match", id=name, owner=owner)
         for name, there, owner in (
             ("restored for another parent", restored(title="TenantResource/solar-dev/baseline"), HEIR),
             ("an origin that was copied from another namespace", restored(target="ConfigMap./wind/settings"), HEIR),
@@ -217,18 +191,16 @@ ROWS = [
         )
     ),
     row(
-        RESTORED_FALSE,
         item(WANT, restored(), condition=False),
         Verb.ADOPT,
         Reason.CONDITION_NOT_MET,
         "the content stays, and the parent owns the object",
         id="restored, a false condition",
         owner=HEIR,
-        remark=True,
+        metadata_only=True,
         created=True,
     ),
     row(
-        CREATED,
         item(None, restored(), record(WANT)),
         Verb.REMOVE,
         Reason.NOT_WANTED,
@@ -237,7 +209,6 @@ ROWS = [
         owner=HEIR,
     ),
     row(
-        MANAGED,
         item(WANT, MINE, record(WANT)),
         Verb.APPLY,
         Reason.CHANGED,
@@ -246,7 +217,6 @@ ROWS = [
         owner=HEIR,
     ),
     row(
-        ABSENT,
         item(replace(WANT, own_unit=True)),
         Verb.SKIP,
         Reason.TERMINATING,
@@ -255,7 +225,6 @@ ROWS = [
     ),
     *(
         row(
-            CREATED,
             item(None, MINE, record(target)),
             Verb.RELEASE,
             Reason.CLUSTER_OBJECT,
@@ -271,7 +240,6 @@ ROWS = [
         )
     ),
     row(
-        FALSE,
         item(WANT, condition=False),
         Verb.SKIP,
         Reason.CONDITION_NOT_MET,
@@ -279,7 +247,6 @@ ROWS = [
         id="a false condition, absent object",
     ),
     row(
-        FALSE,
         item(WANT, THEIRS, condition=False),
         Verb.SKIP,
         Reason.CONDITION_NOT_MET,
@@ -287,46 +254,41 @@ ROWS = [
         id="a false condition, unmanaged object",
     ),
     row(
-        FALSE,
         item(WANT, MINE, record(WANT, payload="old"), condition=False),
         Verb.SKIP,
         Reason.CONDITION_NOT_MET,
         "the content is not changed",
         id="a false condition, managed and changed",
-        remark=False,
+        metadata_only=False,
         created=True,
     ),
     row(
-        FALSE,
         item(want(protect=False), MINE, record(WANT), condition=False),
         Verb.SKIP,
         Reason.CONDITION_NOT_MET,
         "the protection follows the policy, although the content is not updated",
         id="a false condition, protection switched",
-        remark=True,
+        metadata_only=True,
         created=True,
     ),
     row(
-        FALSE,
         item(want(protect=False), THEIRS, record(WANT, uid="u0"), condition=False),
         Verb.SKIP,
         Reason.CONDITION_NOT_MET,
         "labels and annotations are changed only on an object that Copyhold provably manages",
         id="a false condition, protection switched, unmanaged",
-        remark=False,
+        metadata_only=False,
     ),
     row(
-        FALSE,
         item(want(protect=False), live(hold(), terminating=True), record(WANT), condition=False),
         Verb.SKIP,
         Reason.CONDITION_NOT_MET,
         "Copyhold does not write to an object that is being deleted",
         id="a false condition, protection switched, terminating",
-        remark=False,
+        metadata_only=False,
     ),
-    row(ABSENT, item(WANT), Verb.CREATE, Reason.MISSING, "the target is desired and absent", id="never created", created=True),
+    row(item(WANT), Verb.CREATE, Reason.MISSING, "the target is desired and absent", id="never created", created=True),
     row(
-        ABSENT,
         item(WANT, None, record(WANT)),
         Verb.CREATE,
         Reason.MISSING,
@@ -335,7 +297,6 @@ ROWS = [
         created=True,
     ),
     row(
-        ABSENT,
         item(want(creation="Merge"), None, record(WANT, created=False)),
         Verb.CREATE,
         Reason.MISSING,
@@ -344,7 +305,6 @@ ROWS = [
         created=True,
     ),
     row(
-        FOREIGN,
         item(WANT, THEIRS),
         Verb.CONFLICT,
         Reason.FOREIGN,
@@ -352,7 +312,6 @@ ROWS = [
         id="unmanaged under Owner",
     ),
     row(
-        FOREIGN,
         item(want(creation="Merge"), THEIRS),
         Verb.ADOPT,
         Reason.FOREIGN,
@@ -361,7 +320,6 @@ ROWS = [
         created=False,
     ),
     row(
-        FOREIGN,
         item(WANT, live(uid="u2"), record(WANT)),
         Verb.CONFLICT,
         Reason.FOREIGN,
@@ -369,7 +327,6 @@ ROWS = [
         id="replaced by an unmanaged object",
     ),
     row(
-        FOREIGN,
         item(WANT, THEIRS, record(WANT, uid="", pending=True)),
         Verb.CONFLICT,
         Reason.FOREIGN,
@@ -377,15 +334,13 @@ ROWS = [
         id="create response lost, another client created it first",
     ),
     row(
-        FOREIGN,
-        item(WANT, live(hold(OTHER, kind="resourcepermit")), held=(hold(OTHER, kind="resourcepermit"),)),
+        item(WANT, live(hold(OTHER, kind="resourcepermit")), managed_by=(hold(OTHER, kind="resourcepermit"),)),
         Verb.CONFLICT,
         Reason.FOREIGN,
         "an object of another type of parent counts as unmanaged",
         id="object of another type of parent",
     ),
     row(
-        FOREIGN,
         item(
             want(creation="Merge"), THEIRS, record(want(), uid="", reason=Reason.FIELD_TAKEN, seen=conflict_basis(want(), THEIRS))
         ),
@@ -395,8 +350,7 @@ ROWS = [
         id="adopting waits for a field",
     ),
     row(
-        FOREIGN,
-        item(WANT, live(hold(OTHER)), kin=True, held=(hold(OTHER),)),
+        item(WANT, live(hold(OTHER)), proof=Proof.JOINABLE, managed_by=(hold(OTHER),)),
         Verb.APPLY,
         Reason.CHANGED,
         "a parent of the same type may join under Owner and counts as a creator, so the last parent deletes the object",
@@ -404,7 +358,6 @@ ROWS = [
         created=True,
     ),
     row(
-        MANAGED,
         item(WANT, MINE, record(WANT)),
         Verb.SKIP,
         Reason.UNCHANGED,
@@ -412,7 +365,6 @@ ROWS = [
         id="nothing changed",
     ),
     row(
-        MANAGED,
         item(WANT, MINE, record(WANT, payload="old")),
         Verb.APPLY,
         Reason.CHANGED,
@@ -421,7 +373,6 @@ ROWS = [
         created=True,
     ),
     row(
-        MANAGED,
         item(WANT, live(hold(fields="other")), record(WANT)),
         Verb.APPLY,
         Reason.DRIFTED,
@@ -430,7 +381,6 @@ ROWS = [
         created=True,
     ),
     row(
-        MANAGED,
         item(WANT, THEIRS, record(WANT)),
         Verb.APPLY,
         Reason.DRIFTED,
@@ -439,7 +389,6 @@ ROWS = [
         created=True,
     ),
     row(
-        MANAGED,
         item(WANT, MINE),
         Verb.APPLY,
         Reason.CHANGED,
@@ -448,7 +397,6 @@ ROWS = [
         created=True,
     ),
     row(
-        MANAGED,
         item(WANT, MINE, record(WANT, uid="", pending=True, created=False)),
         Verb.APPLY,
         Reason.CHANGED,
@@ -457,7 +405,6 @@ ROWS = [
         created=True,
     ),
     row(
-        MANAGED,
         item(want(creation="Merge"), ADOPTED, record(WANT, created=False, payload="old")),
         Verb.APPLY,
         Reason.CHANGED,
@@ -466,7 +413,6 @@ ROWS = [
         created=False,
     ),
     row(
-        MANAGED,
         item(WANT, ADOPTED, record(WANT)),
         Verb.APPLY,
         Reason.DRIFTED,
@@ -475,7 +421,6 @@ ROWS = [
         created=True,
     ),
     row(
-        MANAGED,
         item(WANT, MINE, record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE), message="m")),
         Verb.CONFLICT,
         Reason.FIELD_TAKEN,
@@ -483,7 +428,6 @@ ROWS = [
         id="field taken, nothing new",
     ),
     row(
-        MANAGED,
         item(
             WANT, live(hold(), version="11"), record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE))
         ),
@@ -494,7 +438,6 @@ ROWS = [
         created=True,
     ),
     row(
-        MANAGED,
         item(want(force=True), MINE, record(WANT, fields="x", reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE))),
         Verb.APPLY,
         Reason.DRIFTED,
@@ -503,7 +446,6 @@ ROWS = [
         created=True,
     ),
     row(
-        MANAGED,
         item(want(body={"data": {"b": "2"}}), MINE, record(WANT, reason=Reason.FIELD_TAKEN, seen=conflict_basis(WANT, MINE))),
         Verb.APPLY,
         Reason.CHANGED,
@@ -512,7 +454,6 @@ ROWS = [
         created=True,
     ),
     row(
-        MANAGED,
         item(WANT, live(hold(), terminating=True), record(WANT)),
         Verb.SKIP,
         Reason.TERMINATING,
@@ -520,7 +461,6 @@ ROWS = [
         id="the object is terminating",
     ),
     row(
-        MANAGED,
         item(WANT, MINE, record(WANT, payload="old"), namespace_terminating=True),
         Verb.SKIP,
         Reason.TERMINATING,
@@ -528,7 +468,6 @@ ROWS = [
         id="the namespace is terminating",
     ),
     row(
-        ORPHAN,
         item(None, MINE, record(want(deletion="Orphan"))),
         Verb.ORPHAN,
         Reason.NOT_WANTED,
@@ -536,7 +475,6 @@ ROWS = [
         id="orphaned",
     ),
     row(
-        ORPHAN,
         item(None, ADOPTED, record(want(deletion="Orphan"), created=False)),
         Verb.ORPHAN,
         Reason.NOT_WANTED,
@@ -544,15 +482,13 @@ ROWS = [
         id="adopted and orphaned",
     ),
     row(
-        ORPHAN,
-        item(None, live(hold(), hold(OTHER)), record(want(deletion="Orphan")), held=(hold(OTHER),)),
+        item(None, live(hold(), hold(OTHER)), record(want(deletion="Orphan")), managed_by=(hold(OTHER),)),
         Verb.ORPHAN,
         Reason.NOT_WANTED,
         "the remaining parent keeps its labels and annotations",
         id="orphaned while another parent manages it",
     ),
     row(
-        CREATED,
         item(None, MINE, record()),
         Verb.REMOVE,
         Reason.NOT_WANTED,
@@ -560,7 +496,6 @@ ROWS = [
         id="only one parent",
     ),
     row(
-        CREATED,
         item(None, THEIRS, record()),
         Verb.REMOVE,
         Reason.NOT_WANTED,
@@ -568,15 +503,13 @@ ROWS = [
         id="owned according to the inventory",
     ),
     row(
-        CREATED,
-        item(None, live(hold(), hold(OTHER)), record(), held=(hold(OTHER),)),
+        item(None, live(hold(), hold(OTHER)), record(), managed_by=(hold(OTHER),)),
         Verb.RELEASE,
         Reason.HELD_BY_ANOTHER,
         "the last parent deletes the object",
         id="shared with another parent",
     ),
     row(
-        CREATED,
         item(None, live(hold(), hold("uid-dead")), record()),
         Verb.REMOVE,
         Reason.NOT_WANTED,
@@ -584,7 +517,6 @@ ROWS = [
         id="shared with a deleted parent",
     ),
     row(
-        CREATED,
         item(None, MINE, record(uid="", pending=True, created=False)),
         Verb.REMOVE,
         Reason.NOT_WANTED,
@@ -592,7 +524,6 @@ ROWS = [
         id="removal after a lost create response",
     ),
     row(
-        CREATED,
         item(None, live(hold(), terminating=True), record()),
         Verb.SKIP,
         Reason.TERMINATING,
@@ -600,7 +531,6 @@ ROWS = [
         id="being deleted",
     ),
     row(
-        CREATED,
         item(None, MINE, record(), namespace_terminating=True),
         Verb.SKIP,
         Reason.TERMINATING,
@@ -608,7 +538,6 @@ ROWS = [
         id="its namespace is being deleted",
     ),
     row(
-        WAS_ADOPTED,
         item(None, ADOPTED, record(created=False)),
         Verb.RELEASE,
         Reason.NOT_WANTED,
@@ -617,15 +546,13 @@ ROWS = [
         created=False,
     ),
     row(
-        WAS_ADOPTED,
-        item(None, live(hold(mark="adopted"), hold(OTHER)), record(created=False), held=(hold(OTHER),)),
+        item(None, live(hold(mark="adopted"), hold(OTHER)), record(created=False), managed_by=(hold(OTHER),)),
         Verb.RELEASE,
         Reason.NOT_WANTED,
         "only the parent that created the object may delete it",
         id="adopted from another parent",
     ),
     row(
-        WAS_ADOPTED,
         item(None, ADOPTED, record(uid="", pending=True, created=False)),
         Verb.RELEASE,
         Reason.NOT_WANTED,
@@ -633,7 +560,6 @@ ROWS = [
         id="removal after a lost adoption response",
     ),
     row(
-        REPLACED,
         item(None, live(uid="u2"), record()),
         Verb.SKIP,
         Reason.REPLACED,
@@ -641,16 +567,14 @@ ROWS = [
         id="another UID",
     ),
     row(
-        REPLACED,
         item(None, THEIRS, record(uid="", pending=True)),
         Verb.SKIP,
         Reason.REPLACED,
         "this parent never owned the object",
         id="removal after another client created it first",
     ),
-    row(GONE, item(None, None, record()), Verb.SKIP, Reason.ABSENT, "there is nothing to delete", id="deleted by a user"),
+    row(item(None, None, record()), Verb.SKIP, Reason.ABSENT, "there is nothing to delete", id="deleted by a user"),
     row(
-        GONE,
         item(None, None, record(want(deletion="Orphan"))),
         Verb.SKIP,
         Reason.ABSENT,
@@ -658,7 +582,6 @@ ROWS = [
         id="orphaned and deleted",
     ),
     row(
-        UNKNOWN,
         item(None, MINE, record(), known=False),
         Verb.SKIP,
         Reason.UNRESOLVED,
@@ -666,7 +589,6 @@ ROWS = [
         id="its source failed",
     ),
     row(
-        UNKNOWN,
         item(None, None, record(), known=False),
         Verb.SKIP,
         Reason.UNRESOLVED,
@@ -674,7 +596,6 @@ ROWS = [
         id="it could not be read",
     ),
     row(
-        UNKNOWN,
         item(WANT, MINE, record(), condition=Blocked(Reason.CONDITION_FAILED, "no such key")),
         Verb.SKIP,
         Reason.CONDITION_FAILED,
@@ -682,7 +603,6 @@ ROWS = [
         id="its condition failed",
     ),
     row(
-        UNKNOWN,
         item(WANT, None, record(), condition=UNREADABLE),
         Verb.SKIP,
         Reason.UNAVAILABLE,
@@ -690,7 +610,6 @@ ROWS = [
         id="the live object could not be read",
     ),
     row(
-        FOREIGN,
         item(INSTANCE_WANT, THEIRS),
         Verb.ADOPT,
         Reason.FOREIGN,
@@ -700,7 +619,6 @@ ROWS = [
         created=True,
     ),
     row(
-        MANAGED,
         item(want(write_options=WriteOptions(repair=False)), MINE, record(WANT, fields="x")),
         Verb.SKIP,
         Reason.UNCHANGED,
@@ -708,7 +626,6 @@ ROWS = [
         id="drifted, repair disabled",
     ),
     row(
-        MANAGED,
         item(want(write_options=WriteOptions(repair=False)), THEIRS, record(WANT)),
         Verb.SKIP,
         Reason.UNCHANGED,
@@ -716,7 +633,6 @@ ROWS = [
         id="all fields taken, repair disabled",
     ),
     row(
-        MANAGED,
         item(want(write_options=WriteOptions(repair=False)), MINE, record(WANT, payload="old")),
         Verb.APPLY,
         Reason.CHANGED,
@@ -724,7 +640,6 @@ ROWS = [
         id="payload changed, repair disabled",
     ),
     row(
-        ABSENT,
         item(want(write_options=WriteOptions(repair=False)), None, record(WANT)),
         Verb.CREATE,
         Reason.MISSING,
@@ -732,7 +647,6 @@ ROWS = [
         id="deleted, repair disabled",
     ),
     row(
-        MANAGED,
         item(want(), MINE, record(fields="x", reason=Reason.CONTROLLER_TAKEN, seen=conflict_basis(want(), MINE))),
         Verb.CONFLICT,
         Reason.CONTROLLER_TAKEN,
@@ -740,7 +654,6 @@ ROWS = [
         id="another controller owns it",
     ),
     row(
-        MANAGED,
         item(want(), MINE, record(fields="x", reason=Reason.CONTROLLER_TAKEN, seen=conflict_basis(want(), live(version="9")))),
         Verb.APPLY,
         Reason.DRIFTED,
@@ -748,8 +661,7 @@ ROWS = [
         id="another controller owned it",
     ),
     row(
-        ANOTHERS,
-        item(INSTANCE_WANT, live(ANOTHER_HOLD), held=(ANOTHER_HOLD,)),
+        item(INSTANCE_WANT, live(ANOTHER_HOLD), managed_by=(ANOTHER_HOLD,)),
         Verb.CONFLICT,
         Reason.TAKEN_OVER,
         "an apply would take the object from the first instance",
@@ -757,8 +669,7 @@ ROWS = [
         owner=INSTANCE,
     ),
     row(
-        ANOTHERS,
-        item(INSTANCE_WANT, live(ANOTHER_HOLD), record(INSTANCE_WANT), held=(ANOTHER_HOLD,)),
+        item(INSTANCE_WANT, live(ANOTHER_HOLD), record(INSTANCE_WANT), managed_by=(ANOTHER_HOLD,)),
         Verb.CONFLICT,
         Reason.TAKEN_OVER,
         "the inventory lists the object, but another instance owns it now",
@@ -766,7 +677,6 @@ ROWS = [
         owner=INSTANCE,
     ),
     row(
-        FOREIGN,
         item(INSTANCE_WANT, live(ANOTHER_HOLD)),
         Verb.ADOPT,
         Reason.FOREIGN,
@@ -776,8 +686,7 @@ ROWS = [
         created=True,
     ),
     row(
-        REPLACED,
-        item(None, live(ANOTHER_HOLD), record(INSTANCE_WANT), held=(ANOTHER_HOLD,)),
+        item(None, live(ANOTHER_HOLD), record(INSTANCE_WANT), managed_by=(ANOTHER_HOLD,)),
         Verb.SKIP,
         Reason.REPLACED,
         "an instance does not delete an object that another instance took over",
@@ -785,8 +694,7 @@ ROWS = [
         owner=INSTANCE,
     ),
     row(
-        CREATED,
-        item(None, live(INSTANCE_HOLD, hold(OTHER)), record(INSTANCE_WANT), held=(hold(OTHER),)),
+        item(None, live(INSTANCE_HOLD, hold(OTHER)), record(INSTANCE_WANT), managed_by=(hold(OTHER),)),
         Verb.RELEASE,
         Reason.HELD_BY_ANOTHER,
         "another type of parent still needs the object",
@@ -795,7 +703,6 @@ ROWS = [
     ),
     *(
         row(
-            FINALIZING,
             given_,
             Verb.REMOVE,
             Reason.TERMINATING,
@@ -812,7 +719,6 @@ ROWS = [
         }.items()
     ),
     row(
-        MANAGED,
         item(INSTANCE_WANT, replace(LINGERING, finalizers=("example.com/keep",)), record(INSTANCE_WANT)),
         Verb.SKIP,
         Reason.TERMINATING,
@@ -821,8 +727,7 @@ ROWS = [
         owner=INSTANCE,
     ),
     row(
-        FOREIGN,
-        item(INSTANCE_WANT, replace(LINGERING, holdings=(ANOTHER_HOLD,)), held=(ANOTHER_HOLD,)),
+        item(INSTANCE_WANT, replace(LINGERING, holdings=(ANOTHER_HOLD,)), managed_by=(ANOTHER_HOLD,)),
         Verb.SKIP,
         Reason.TERMINATING,
         "the other instance must remove the finalizer",
@@ -830,74 +735,88 @@ ROWS = [
         owner=INSTANCE,
     ),
     *(
-        row(of, item(None, there, record(INSTANCE_WANT)), verb, reason, why, id=why, owner=INSTANCE)
-        for of, there, verb, reason, why in (
+        row(item(None, there, record(INSTANCE_WANT)), verb, reason, why, id=why, owner=INSTANCE)
+        for there, verb, reason, why in (
             (
-                KEPT,
                 replace(live(INSTANCE_HOLD), retention=Retention.KEEP),
                 Verb.ORPHAN,
                 Reason.NOT_WANTED,
                 "annotated to be kept",
             ),
             (
-                KEPT,
                 replace(live(INSTANCE_HOLD), retention=Retention.INVALID),
                 Verb.ORPHAN,
                 Reason.INVALID_DELETION_POLICY,
                 "an unknown policy deletes nothing",
             ),
             (
-                FINALIZING,
                 replace(LINGERING, retention=Retention.KEEP),
                 Verb.REMOVE,
                 Reason.TERMINATING,
                 "a deletion cannot be undone",
             ),
             (
-                LEFT_TO_OTHERS,
                 replace(LINGERING, finalizers=("example.com/hold",)),
                 Verb.SKIP,
                 Reason.DELETING,
                 "an instance does not wait for another controller",
             ),
-            (CREATED, replace(LINGERING, finalizers=()), Verb.SKIP, Reason.TERMINATING, "an instance waits for a grace period"),
+            (replace(LINGERING, finalizers=()), Verb.SKIP, Reason.TERMINATING, "an instance waits for a grace period"),
         )
     ),
 ]
 
 
-@pytest.mark.parametrize(("of", "given_", "verb", "reason", "more", "why", "owner"), ROWS)
-def test_each_case_gives_the_verb_and_reason_of_its_row(
-    of: str, given_: Item, verb: Verb, reason: Reason, more: dict[str, bool], why: str, owner: Owner
+@pytest.mark.parametrize(("given_", "verb", "reason", "more", "why", "owner"), ROWS)
+def test_each_case_gives_its_verb_and_reason(
+    given_: Item, verb: Verb, reason: Reason, more: dict[str, bool], why: str, owner: Owner
 ) -> None:
     decision = decide(given_, owner)
     assert (decision.verb, decision.reason) == (verb, reason), why
     assert {name: getattr(decision, name) for name in more} == more, why
 
 
-def _documented() -> dict[str, str]:
-    """The rows of the table in the planner's docstring: the first three cells, and their result."""
-    lines = [line.strip("| ").split(" | ") for line in (table.__doc__ or "").splitlines() if line.startswith("| ")]
-    return {" | ".join(cells[:3]): cells[3] for cells in lines[2:]}
+EXAMPLES = {
+    Relation.ABSENT: item(),
+    Relation.CREATED: item(None, MINE, record()),
+    Relation.SHARED: item(None, live(hold(), hold(OTHER)), record(), managed_by=(hold(OTHER),)),
+    Relation.ADOPTED: item(None, ADOPTED, record(created=False)),
+    Relation.RECLAIMED: item(None, replace(THEIRS, taken_from="x", appliers=(OWNER.manager,)), record(uid="", pending=True)),
+    Relation.JOINABLE: item(None, live(hold(OTHER)), managed_by=(hold(OTHER),), proof=Proof.JOINABLE),
+    Relation.OFFERED: item(None, live(hold(OTHER)), proof=Proof.JOINABLE, **OFFER),
+    Relation.OFFERED_BY_LOCAL: item(None, live(TENANTS), proof=Proof.JOINABLE, offered_by=(TENANTS.manager,), **OF_TENANT),
+    Relation.OF_LOCAL: item(None, live(TENANTS), **OF_TENANT),
+    Relation.OF_OTHER: item(None, live(ADOPTER), managed_by=(ADOPTER,)),
+    Relation.REPLICATED: item(None, replace(THEIRS, replications=("h",))),
+    Relation.UNMANAGED: item(None, THEIRS),
+}
+COLUMNS = [*({"desired": want(creation=creation)} for creation in Creation), {"desired": WANT, "condition": False}, {}]
 
 
-def test_documented_rows_are_exactly_the_tested_rows() -> None:
-    assert {case.values[0] for case in ROWS} == set(_documented())
+def test_the_table_has_a_row_for_each_relation_and_a_column_for_each_policy() -> None:
+    assert list(TABLE) == list(Relation) == list(EXAMPLES)
+    assert sorted(column_of(replace(item(), **column)) for column in COLUMNS) == sorted(Row._fields)
 
 
-def test_every_verb_and_reason_of_a_row_has_a_case() -> None:
-    vocabulary = {*map(str, Verb), *map(str, Reason)}
-    for name, promise in _documented().items():
-        shown = {str(word) for case in ROWS if case.values[0] == name for word in case.values[2:4]}
-        assert set(re.findall(r"\w+", promise)) & vocabulary <= shown, name
+@pytest.mark.parametrize("relation", Relation)
+def test_each_cell_of_a_row_can_be_reached(relation: Relation) -> None:
+    for column in COLUMNS:
+        given_ = replace(EXAMPLES[relation], **column)
+        assert relation_of(given_, OWNER) is relation
+        assert decide(given_, OWNER) == getattr(TABLE[relation], column_of(given_))(given_, OWNER)
+
+
+@pytest.mark.parametrize("traits", [RESOURCE, PERMIT, LIBRARY_OWNER, V1_INSTANCE, V2_INSTANCE])
+def test_the_hooks_of_each_kind_exist(traits: Traits) -> None:
+    assert issubclass(resolve_name(traits.plan_hooks), PlanHooks)
 
 
 def test_every_verb_has_an_action() -> None:
     assert set(ACTIONS) == set(Verb)
 
 
-def test_every_verb_is_produced_by_a_row() -> None:
-    assert {case.values[2] for case in ROWS} == set(Verb)
+def test_every_verb_is_produced_by_a_case() -> None:
+    assert {case.values[1] for case in ROWS} == set(Verb)
 
 
 def test_conflict_message_names_one_remedy() -> None:
@@ -948,5 +867,5 @@ def test_only_a_lost_managed_fields_entry_is_rebuilt(found: Live, rebuilt: bool)
     ],
 )
 def test_an_ended_permit_leaves_only_volumes_to_another_parent(target: Desired, verb: Verb) -> None:
-    shared = item(None, live(hold(), hold(OTHER)), record(target), held=(hold(OTHER),))
+    shared = item(None, live(hold(), hold(OTHER)), record(target), managed_by=(hold(OTHER),))
     assert decide(shared, replace(OWNER, temporary=True)).verb is verb

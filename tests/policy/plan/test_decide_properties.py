@@ -7,8 +7,10 @@ from hypothesis import strategies as st
 
 from apis.intent import Creation, Deletion
 from apis.reasons import Reason
-from policy.plan.decide import PRUNES, Item, Verb, conflict_basis, decide
+from policy.plan.decide import PRUNES, Item, Verb, decide
+from policy.plan.ownership.peers import Proof
 from policy.plan.records import settle
+from policy.plan.writing.conflicts import conflict_basis
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 from tests.policy.plan.test_decide import UNREADABLE
@@ -59,8 +61,8 @@ def items(draw: st.DrawFn) -> Item:
         remembered,
         condition=draw(st.booleans() | st.just(UNREADABLE)),
         known=desired is not None or draw(st.booleans()),
-        kin=bool(living) and draw(st.booleans()),
-        held=living,
+        proof=Proof.JOINABLE if living and draw(st.booleans()) else None,
+        managed_by=living,
         namespace_terminating=draw(st.booleans()),
     )
 
@@ -88,7 +90,7 @@ def test_only_an_unshared_created_target_is_removed(of: Item) -> None:
     assert of.desired is None
     assert of.known
     assert _is_managed(of)
-    assert not of.held
+    assert not of.managed_by
     assert remembered or (mine is not None and mine.mark == "created")
     assert of.record is None or of.record.policy.deletion is Deletion.REMOVE
 
@@ -111,7 +113,7 @@ def test_unmanaged_object_is_written_only_if_the_policy_allows_it(of: Item) -> N
     if decision.writes and of.live is not None and not _is_managed(of):
         assert of.desired is not None
         creation = of.desired.policy.creation
-        assert of.kin or creation is Creation.MERGE or (creation is Creation.TAKE_OVER and not of.held)
+        assert of.is_joinable or creation is Creation.MERGE or (creation is Creation.TAKE_OVER and not of.managed_by)
 
 
 @given(items())
@@ -120,7 +122,7 @@ def test_false_or_failed_condition_writes_no_content(of: Item) -> None:
         return
     decision = decide(of, OWNER)
     assert decision.verb is Verb.SKIP
-    assert not decision.remark or (of.condition is False and _proven(of))
+    assert not decision.metadata_only or (of.condition is False and _proven(of))
 
 
 @given(items())

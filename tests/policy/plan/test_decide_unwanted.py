@@ -5,9 +5,10 @@ from dataclasses import replace
 import pytest
 
 from apis.reasons import Reason
-from policy.plan.decide import UNKNOWN_POLICY, Decision, Verb, decide
+from policy.plan.decide import Decision, Verb, decide
 from policy.ssa.ownership import observe
 from policy.ssa.retention import Retention
+from policy.stakater.plan_hooks import UNKNOWN_POLICY
 from tests.support.build import INSTANCE, ME, OTHER, OWNER, SHARED_MANAGER, hold, item, live, parent, record, want
 from tests.support.pruning import MAP, Scene
 
@@ -39,7 +40,7 @@ def test_the_annotation_keeps_only_the_target_of_an_instance(owner, retention, v
 
 @pytest.mark.parametrize(("held", "reason"), [((hold(OTHER),), Reason.HELD_BY_ANOTHER), ((), Reason.CLUSTER_OBJECT)])
 def test_a_needed_object_is_released_and_still_counts_as_created(held, reason):
-    target = item(None, live(hold()), record(want("default", kind="ServiceAccount")), held=held)
+    target = item(None, live(hold()), record(want("default", kind="ServiceAccount")), managed_by=held)
     assert decide(target, OWNER) == Decision(target, Verb.RELEASE, reason, created=True)
 
 
@@ -53,5 +54,5 @@ def test_a_terminating_target_reports_what_it_waits_for(namespace):
 def test_a_predecessor_of_the_same_name_does_not_keep_a_restored_target(name, verb, former):
     restored = observe(Scene().add_target(MAP, parent(name, uid=OTHER)))
     owner = replace(OWNER, title="GlobalTenantResource//baseline")
-    decision = decide(item(None, restored, record(), held=restored.holdings), owner)
+    decision = decide(item(None, restored, record(), managed_by=restored.holdings), owner)
     assert (decision.verb, decision.former) == (verb, former)

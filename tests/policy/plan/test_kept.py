@@ -8,9 +8,10 @@ from apis.intent import WriteOptions
 from apis.meta import Ref
 from apis.stakater.marks import OUTPUT_FINALIZER
 from policy.plan.decide import Verb, decide
-from policy.plan.ownership.kept import is_installed_by_another, own_controller
+from policy.plan.ownership.kept import own_controller
 from policy.ssa.ownership import reference_path
 from policy.ssa.retention import Retention
+from policy.stakater.plan_hooks import is_installed_by_another
 from tests.support.build import INSTANCE, ME, OTHER, OWNER, hold, item, live, record, want
 
 V1 = replace(OWNER, native=False)

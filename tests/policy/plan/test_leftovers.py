@@ -10,6 +10,7 @@ from apis.meta import RBAC, Key, Manifest
 from apis.reasons import Reason
 from policy.kube.velero import EXCLUDE_LABEL, RESTORE_LABEL
 from policy.plan.decide import Item, Verb
+from policy.plan.ownership.peers import Peer, Proof
 from policy.removal.leftovers import UNKNOWN_FIELDS, UNKNOWN_POLICY, awaits_entries, decide_leftover, has_ended, with_actual_end
 from policy.ssa.ownership import Holding, Live, orphan_patch
 from policy.ssa.payload import payload
@@ -22,6 +23,7 @@ RUNNING = replace(ENDED, uid="q", until="2026-03-01T12:00:01Z")
 ADOPTED, ORPHAN, OLD = replace(ENDED, created=False), replace(ENDED, created=False, orphan=True), replace(ENDED, title="")
 AMENDED = replace(ADOPTED, has_record=True)
 BARE = Item(Key(RBAC, "RoleBinding", "shop", "x"), None, Live("u", "1"), None)
+SUCCESSOR = (Peer(Holding("copyhold.dev/resourcepermit/next", "created", ""), proofs=frozenset({Proof.SUCCESSOR})),)
 PROVEN = replace(BARE, live=Live("u", "1", holdings=(Holding(ENDED.manager, "created", ""),)))
 
 
@@ -41,8 +43,8 @@ PROVEN = replace(BARE, live=Live("u", "1", holdings=(Holding(ENDED.manager, "cre
         pytest.param(BARE, [AMENDED, RUNNING], Verb.SKIP, id="another permit may need the recorded fields"),
         pytest.param(PROVEN, [ORPHAN], Verb.ORPHAN, id="Orphan"),
         pytest.param(PROVEN, [ORPHAN, replace(ENDED, uid="q")], Verb.SKIP, id="Orphan, and another permit comes first"),
-        pytest.param(replace(PROVEN, successor=True), [ENDED], Verb.RELEASE, id="continued by a successor"),
-        pytest.param(replace(BARE, successor=True), [ENDED], Verb.ORPHAN, id="continued by a successor, without managedFields"),
+        pytest.param(replace(PROVEN, peers=SUCCESSOR), [ENDED], Verb.RELEASE, id="continued by a successor"),
+        pytest.param(replace(BARE, peers=SUCCESSOR), [ENDED], Verb.ORPHAN, id="continued by a successor, without managedFields"),
         pytest.param(
             replace(PROVEN, key=Key("", "ServiceAccount", "shop", "default")), [ENDED], Verb.RELEASE, id="needed by the cluster"
         ),

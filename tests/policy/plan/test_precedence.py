@@ -9,12 +9,13 @@ from apis.kind import Parent
 from apis.reasons import Reason
 from apis.stakater.v2templateinstance import KIND as V2_INSTANCE
 from policy.plan.decide import Decision, Verb, decide
+from policy.plan.ownership.peers import Proof
 from policy.plan.ownership.precedence import (
     evicts,
     is_restricted,
     may_be_evicted,
     overridden,
-    possible_kin,
+    possibly_joinable,
     sharing_note,
     unless_outlasting,
     unyielding,
@@ -40,43 +41,43 @@ def made(word, uid, namespace="solar-dev"):
 
 
 def rank(me, other, *, home="solar-dev", account="default", exists=True, **holding):
-    """The other parent is `above` or `below`, with its title."""
+    """The other parent is `higher` or `lower`, with its title."""
     theirs = made(other, OTHER)
     held = replace(hold(), manager=theirs.manager, **{"protects": True, **holding})
-    given = item(WANT, live(held), held=(held,) if exists else ())
+    given = item(WANT, live(held), managed_by=(held,) if exists else ())
     found = ranked(given, made(me, ME, home), Identity(home, account), lambda _uid: theirs if exists else None, WORLD)
-    return "".join(f"{side}: {each.title}" for side in ("above", "below") for each in getattr(found, side))
+    return "".join(f"{side}: {each.title}" for side in ("higher", "lower") for each in getattr(found, side))
 
 
 @pytest.mark.parametrize(
     ("me", "other", "details", "expected"),
     [
-        ("local", "global", {}, "above: GlobalTenantResource x"),
-        ("local", "global", {"protects": False}, "above: GlobalTenantResource x"),
-        ("local", "global", {"exists": False}, f"above: the globaltenantresource with UID {OTHER}"),
+        ("local", "global", {}, "higher: GlobalTenantResource x"),
+        ("local", "global", {"protects": False}, "higher: GlobalTenantResource x"),
+        ("local", "global", {"exists": False}, f"higher: the globaltenantresource with UID {OTHER}"),
         ("local", "global", {"exists": False, "protects": False}, ""),
         ("local", "local", {}, ""),
         ("local", "local", {"home": "solar-prod"}, ""),
-        ("local", "instance", {}, "above: TemplateInstance solar-dev/x"),
+        ("local", "instance", {}, "higher: TemplateInstance solar-dev/x"),
         ("local", "instance", {"protects": False}, ""),
         ("local", "instance", {"exists": False}, ""),
-        ("local", "local permit", {}, "above: ResourcePermit solar-dev/x"),
+        ("local", "local permit", {}, "higher: ResourcePermit solar-dev/x"),
         ("local", "local permit", {"mark": "adopted"}, ""),
         ("local", "local permit", {"account": "runner"}, ""),
-        ("local", "local permit", {"account": "runner", "home": "solar-prod"}, "above: ResourcePermit solar-dev/x"),
-        ("local", "global permit", {"account": "runner"}, "above: ResourcePermit solar-dev/x"),
+        ("local", "local permit", {"account": "runner", "home": "solar-prod"}, "higher: ResourcePermit solar-dev/x"),
+        ("local", "global permit", {"account": "runner"}, "higher: ResourcePermit solar-dev/x"),
         ("local permit", "local permit", {}, ""),
-        ("local permit", "global permit", {"mark": "adopted"}, "above: ResourcePermit solar-dev/x"),
-        ("instance", "local", {"home": "wind-dev"}, "above: a TenantResource of another team"),
-        ("instance", "local", {"home": "no-tenant"}, "above: a TenantResource of another team"),
+        ("local permit", "global permit", {"mark": "adopted"}, "higher: ResourcePermit solar-dev/x"),
+        ("instance", "local", {"home": "wind-dev"}, "higher: a TenantResource of another team"),
+        ("instance", "local", {"home": "no-tenant"}, "higher: a TenantResource of another team"),
         ("instance", "local", {"home": "wind-dev", "protects": False}, ""),
         ("global", "global", {}, ""),
         ("global", "global permit", {}, ""),
-        ("global", "local", {}, "below: TenantResource solar-dev/x"),
-        ("global", "local", {"exists": False}, f"below: the tenantresource with UID {OTHER}"),
-        ("global", "local permit", {}, "below: ResourcePermit solar-dev/x"),
+        ("global", "local", {}, "lower: TenantResource solar-dev/x"),
+        ("global", "local", {"exists": False}, f"lower: the tenantresource with UID {OTHER}"),
+        ("global", "local permit", {}, "lower: ResourcePermit solar-dev/x"),
         ("global", "local permit", {"exists": False}, ""),
-        ("global permit", "instance", {"home": "wind-dev"}, "below: TemplateInstance solar-dev/x"),
+        ("global permit", "instance", {"home": "wind-dev"}, "lower: TemplateInstance solar-dev/x"),
     ],
 )
 def test_the_rank_of_another_parent(me, other, details, expected):
@@ -92,17 +93,17 @@ NAMESPACE = want("solar-dev", kind="Namespace", namespace="", creation="Merge")
 
 
 def under(above, desired=WANT, *own, known=None, **facts):
-    return item(desired, live(*own, above), known, **{"held": (above,), "above": (above,), **facts})
+    return item(desired, live(*own, above), known, **{"managed_by": (above,), "higher": (above,), **facts})
 
 
 @pytest.mark.parametrize(
     ("given", "reason"),
     [
-        pytest.param(under(FIELDS, kin=True), Reason.CHANGED, id="Fields"),
-        pytest.param(under(OPEN, kin=True), Reason.CHANGED, id="no protection"),
+        pytest.param(under(FIELDS, proof=Proof.JOINABLE), Reason.CHANGED, id="Fields"),
+        pytest.param(under(OPEN, proof=Proof.JOINABLE), Reason.CHANGED, id="no protection"),
         pytest.param(under(ADOPTING, NAMESPACE), Reason.FOREIGN, id="an adopted Namespace"),
         pytest.param(under(GUARD, NAMESPACE), Reason.PROTECTED, id="a created Namespace"),
-        pytest.param(under(GUARD, kin=True, offered_by=(GUARD.manager,)), Reason.HANDED_OVER, id="an offer"),
+        pytest.param(under(GUARD, proof=Proof.JOINABLE, offered_by=(GUARD.manager,)), Reason.HANDED_OVER, id="an offer"),
         pytest.param(under(GUARD, condition=False), Reason.CONDITION_NOT_MET, id="a false condition"),
         pytest.param(under(GUARD, namespace_terminating=True), Reason.TERMINATING, id="a deleted namespace"),
         pytest.param(under(ADOPTING, WANT, hold(), known=record()), Reason.UNCHANGED, id="its own object"),
@@ -110,9 +111,9 @@ def under(above, desired=WANT, *own, known=None, **facts):
         pytest.param(
             under(ADOPTING, WANT, hold(mark="adopted"), known=record(created=False)), Reason.PROTECTED, id="both have adopted it"
         ),
-        pytest.param(under(GUARD, None, known=record(), evicted=True), Reason.REPLACED, id="it was evicted"),
+        pytest.param(under(GUARD, None, known=record(), proof=Proof.EVICTED), Reason.REPLACED, id="it was evicted"),
         pytest.param(under(GUARD, None, known=record()), Reason.HELD_BY_ANOTHER, id="only an inventory proves that"),
-        pytest.param(under(GUARD, None, hold(), known=record(), held=()), Reason.HELD_BY_ANOTHER, id="a deleted guard"),
+        pytest.param(under(GUARD, None, hold(), known=record(), managed_by=()), Reason.HELD_BY_ANOTHER, id="a deleted guard"),
     ],
 )
 def test_the_decision_of_a_local_parent(given, reason):
@@ -157,7 +158,7 @@ def test_neither_force_nor_an_agreement_takes_a_field_of_the_platform(force, exp
         pytest.param(LOCAL, under(GUARD, offered_by=(GUARD.manager,)), False, id="an offer of the platform"),
         pytest.param(
             LOCAL,
-            replace(under(GUARD, offered_by=(GUARD.manager,)), above=(GUARD, replace(FIELDS, manager="copyhold.dev/x/third"))),
+            under(GUARD, offered_by=(GUARD.manager,), higher=(GUARD, replace(FIELDS, manager="copyhold.dev/x/third"))),
             True,
             id="a second guard offers nothing",
         ),
@@ -169,14 +170,14 @@ def test_only_an_offer_of_the_platform_lifts_the_restriction(owner, given, restr
 
 def over(desired, known=None, mine=None, **facts):
     holds = (mine, TENANTS) if mine else (TENANTS,)
-    return item(desired, live(*holds), known, **{"held": (TENANTS,), "below": (TENANTS,), **facts})
+    return item(desired, live(*holds), known, **{"managed_by": (TENANTS,), "lower": (TENANTS,), **facts})
 
 
 def test_the_platform_joins_local_parents_only_if_they_all_offer_the_object():
     second = hold("second", kind="tenantresource")
-    given = over(WANT, held=(TENANTS, second, GUARD), below=(TENANTS, second), offered_by=(TENANTS.manager,))
-    assert possible_kin(given) == (GUARD,)
-    assert possible_kin(replace(given, offered_by=(TENANTS.manager, second.manager))) == given.held
+    given = over(WANT, managed_by=(TENANTS, second, GUARD), lower=(TENANTS, second), offered_by=(TENANTS.manager,))
+    assert possibly_joinable(given) == (GUARD,)
+    assert possibly_joinable(given.with_proof(Proof.OFFERS, TENANTS, second)) == given.managed_by
 
 
 @pytest.mark.parametrize(
@@ -225,7 +226,7 @@ def test_a_reported_conflict_waits_for_a_change(known, temporary, overrides):
         pytest.param(over(TAKER), False, id="no record"),
         pytest.param(over(WANT, record(payload="old")), False, id="Owner"),
         pytest.param(over(want(creation="TakeOver", protect=False), record(WANT)), False, id="no protection"),
-        pytest.param(over(TAKER, record(WANT), held=(TENANTS, GUARD)), False, id="another parent of the platform"),
+        pytest.param(over(TAKER, record(WANT), managed_by=(TENANTS, GUARD)), False, id="another parent of the platform"),
         pytest.param(item(TAKER, live(hold()), record(WANT)), False, id="no local parent"),
     ],
 )

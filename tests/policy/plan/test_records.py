@@ -11,9 +11,11 @@ from apis.intent import Creation, Deletion
 from apis.problems import Blocked, Conflict, Forbidden, Gone, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import MESSAGE_LIMIT, Record
-from policy.plan.decide import Decision, Item, Verb, conflict_basis, decide
+from policy.plan.decide import Decision, Item, Verb, decide
 from policy.plan.order import held_back
+from policy.plan.ownership.peers import Proof
 from policy.plan.records import DELETED_NAMESPACE, announce, first_record, joined_record, settle
+from policy.plan.writing.conflicts import conflict_basis
 from tests.support.build import OWNER, hold, item, live, policy, record, want
 
 WANT = want()
@@ -40,7 +42,11 @@ def settled(of: Item, problem: Problem | None = None) -> Record | None:
         pytest.param(
             item(WANT, MINE), "the inventory was lost, so the target must be recorded again", id="apply without an inventory"
         ),
-        pytest.param(item(WANT, live(hold("uid-kin")), kin=True), "the parent becomes a co-owner", id="joining another parent"),
+        pytest.param(
+            item(WANT, live(hold("uid-kin")), managed_by=(hold("uid-kin"),), proof=Proof.JOINABLE),
+            "the parent becomes a co-owner",
+            id="joining another parent",
+        ),
         pytest.param(item(WANT, None, record(WANT, uid="", reason=Reason.FORBIDDEN)), "it was never created", id="failed before"),
     ],
 )
@@ -264,7 +270,7 @@ def test_a_conflict_names_field_and_manager_and_waits() -> None:
     [
         pytest.param(item(WANT, MINE, record(WANT, payload="old")), id="apply"),
         pytest.param(item(want(creation="Merge"), THEIRS), id="adopt"),
-        pytest.param(item(WANT, live(hold("uid-kin")), kin=True), id="join"),
+        pytest.param(item(WANT, live(hold("uid-kin")), managed_by=(hold("uid-kin"),), proof=Proof.JOINABLE), id="join"),
     ],
 )
 def test_a_conflict_is_not_tried_again_before_something_changes(of: Item) -> None:
@@ -276,7 +282,7 @@ def test_a_conflict_is_not_tried_again_before_something_changes(of: Item) -> Non
 
 def test_parent_that_joins_a_created_target_owns_it_despite_a_field_conflict() -> None:
     before, after = live(hold("uid-kin")), live(hold("uid-kin"), hold(), version="11")
-    decision = decide(item(WANT, before, kin=True), OWNER)
+    decision = decide(item(WANT, before, managed_by=before.holdings, proof=Proof.JOINABLE), OWNER)
     assert decision.joins
     remembered = joined_record(
         decision, OWNER, Conflict("taken", {".data.a": "copyhold.dev/globaltenantresource/uid-kin"}), after

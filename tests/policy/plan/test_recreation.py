@@ -8,6 +8,7 @@ from apis.problems import Blocked, Invalid, Rejected
 from apis.reasons import Reason
 from policy.kube.quota import may_exceed
 from policy.plan.decide import decide
+from policy.plan.ownership.peers import Peer
 from policy.plan.writing.recreation import check_confirmed, check_empty, check_not_needed
 from policy.plan.writing.rejections import recreates
 from tests.support.api import ref
@@ -77,7 +78,7 @@ RESOURCE = replace(OWNER, title="GlobalTenantResource//access", account="solar-d
         pytest.param(CREATED, {}, "roleRef subjects[0].kind", False, id="invalid"),
         pytest.param(replace(CREATED, record=record(BINDING, created=False)), {}, "roleRef", False, id="adopted"),
         pytest.param(replace(CREATED, record=record(BINDING).orphaning()), {}, "roleRef", False, id="Orphan"),
-        pytest.param(replace(CREATED, held=(hold(OTHER),)), {}, "roleRef", False, id="shared"),
+        pytest.param(replace(CREATED, peers=(Peer(hold(OTHER)),)), {}, "roleRef", False, id="shared"),
         pytest.param(item(want(), live(hold()), record()), {}, "roleRef", False, id="another kind"),
         pytest.param(CREATED, {"stalled_at_upgrade": True}, "roleRef", False, id="stalled at the upgrade"),
         pytest.param(CREATED, {"temporary": True}, "roleRef", False, id="permit"),

@@ -36,8 +36,8 @@ def index(*records):
     return RecordIndex({known.key: known for known in records})
 
 
-def judged(recorded, *, held=(), terminating=False, **facts):
-    planned = decide(item(None, live(hold(), terminating=terminating), recorded, held=held), OWNER)
+def judged(recorded, *, managed_by=(), terminating=False, **facts):
+    planned = decide(item(None, live(hold(), terminating=terminating), recorded, managed_by=managed_by), OWNER)
     return after_gates(Plan(OWNER, (planned,)), **facts)
 
 
@@ -51,8 +51,8 @@ def judged(recorded, *, held=(), terminating=False, **facts):
         (MAP, {"unmatched": {MAP.key: "unclear"}}, Verb.SKIP, Reason.ORPHAN_UNMATCHED),
         (want(deletion="Orphan"), {"unmatched": {MAP.key: "unclear"}}, Verb.ORPHAN, Reason.NOT_WANTED),
         (MAP, {"postponed": lambda decision: decision.key == MAP.key}, Verb.SKIP, Reason.ROLLOUT_PENDING),
-        (MAP, {"held": (hold(OTHER),), "claims": {MAP.key: [Claim(OTHER, "", False)]}}, Verb.SKIP, Reason.HANDOVER_PENDING),
-        (MAP, {"held": (hold(OTHER),)}, Verb.RELEASE, Reason.HELD_BY_ANOTHER),
+        (MAP, {"managed_by": (hold(OTHER),), "claims": {MAP.key: [Claim(OTHER, "", False)]}}, Verb.SKIP, Reason.HANDOVER_PENDING),
+        (MAP, {"managed_by": (hold(OTHER),)}, Verb.RELEASE, Reason.HELD_BY_ANOTHER),
     ],
 )
 def test_the_removal_rule_orphans_postpones_or_allows(target, facts, verb, reason):
@@ -238,7 +238,7 @@ def test_a_cluster_scoped_target_that_states_a_namespace_ends_with_the_policy_of
 def test_a_restored_target_without_a_title_is_pruned_only_if_a_predecessor_wrote_it(holder, exists, verb):
     origin = Origin(OTHER, "ConfigMap./settings", created=True, user="system:serviceaccount:platform:distributor")
     restored = replace(live(holder, uid="u2"), origins=(origin,))
-    target = item(None, restored, record(), held=(holder,) if exists else ())
+    target = item(None, restored, record(), managed_by=(holder,) if exists else ())
     assert decide(target, replace(OWNER, title="parent")).verb == verb
 
 

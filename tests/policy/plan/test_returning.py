@@ -36,7 +36,7 @@ def test_only_the_status_of_an_orphan_may_change(content, metadata, same):
         pytest.param(item(None, live(), record(KEPT, gone="2026-01-01T00:00:00Z")), OWNER, False, id="already orphaned"),
         pytest.param(item(None, live(hold()), record(KEPT, created=False)), OWNER, False, id="adopted"),
         pytest.param(item(None, live(hold(fields="edited")), record(KEPT)), OWNER, False, id="drifted"),
-        pytest.param(item(None, live(hold()), record(KEPT), held=(hold(OTHER),)), OWNER, False, id="shared"),
+        pytest.param(item(None, live(hold()), record(KEPT), managed_by=(hold(OTHER),)), OWNER, False, id="shared"),
         pytest.param(item(None, live(hold()), record()), OWNER, False, id="deleted"),
         pytest.param(item(None, live(hold()), record(KEPT)), replace(OWNER, temporary=True), False, id="permit"),
     ],

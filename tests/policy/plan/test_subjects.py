@@ -56,7 +56,7 @@ def recording(*people):
 )
 def test_people_that_other_clients_may_add_do_not_belong_to_the_parent(recorded, held, lists, people):
     merged = found(APPLIED, annotations={LISTS_PREFIX + ME: json.dumps({".subjects": [digest_of(ALICE._asdict())]})})
-    decision = decide(item(None, replace(live(hold()), lists=lists), recorded, held=held), OWNER)
+    decision = decide(item(None, replace(live(hold()), lists=lists), recorded, managed_by=held), OWNER)
     assert subjects_of(merged, decision, OWNER).people == people
 
 

@@ -10,8 +10,11 @@ from apis.intent import Creation, WriteOptions
 from apis.problems import Problem, Unavailable
 from apis.reasons import Reason
 from apis.stakater.marks import OUTPUT_FINALIZER
-from policy.plan.decide import PRUNES, Decision, Item, Owner, Verb, conflict_basis, decide, to_apply
+from policy.plan.decide import PRUNES, Decision, Item, Owner, Verb, decide
+from policy.plan.ownership.peers import Proof
 from policy.plan.records import settle
+from policy.plan.writing.apply_body import to_apply
+from policy.plan.writing.conflicts import conflict_basis
 from policy.ssa.ownership import Live
 from tests.support.build import FIELDS, INSTANCE, ME, OTHER, OWNER, SHARED_MANAGER, hold, item, live, record, want
 
@@ -69,8 +72,8 @@ def cases(draw: st.DrawFn) -> tuple[Item, Owner]:
         remembered,
         condition=draw(st.just(True) | st.just(Unavailable("the server is gone"))),
         known=desired is not None or draw(st.booleans()),
-        kin=bool(living) and draw(st.booleans()),
-        held=living,
+        proof=Proof.JOINABLE if living and draw(st.booleans()) else None,
+        managed_by=living,
         namespace_terminating=draw(st.booleans()),
     )
     return of, owner
@@ -92,7 +95,7 @@ def test_only_an_object_with_proven_ownership_is_removed(case: tuple[Item, Owner
     if decision.verb is Verb.REMOVE:
         recorded = of.record is not None and of.live is not None and of.record.uid == of.live.uid
         assert _mine(of, owner) or recorded
-        assert _lets_go(decision) or not of.held
+        assert _lets_go(decision) or not of.managed_by
 
 
 @pytest.mark.parametrize(
@@ -124,7 +127,7 @@ def test_render_failure_removes_nothing(case: tuple[Item, Owner]) -> None:
 def test_object_of_another_instance_with_the_same_field_manager_is_not_written(case: tuple[Item, Owner]) -> None:
     """An apply with the same field manager would silently end the other instance's ownership."""
     of, owner = case
-    if any(one.manager == f"{SHARED_MANAGER}/{OTHER}" for one in of.held) and owner is INSTANCE:
+    if any(one.manager == f"{SHARED_MANAGER}/{OTHER}" for one in of.managed_by) and owner is INSTANCE:
         assert not decide(of, owner).writes or _mine(of, owner)
 
 

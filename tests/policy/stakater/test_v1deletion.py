@@ -30,7 +30,7 @@ def _live(parent: Parent, controller: str = "", *others: Holding, mark: str = "c
 
 def _decided(parent: Parent, there: Live | None, remembered: Record) -> Decision:
     held = there.others(parent.manager) if there else ()
-    return decide(item(None, there, remembered, held=held), Owner(parent.manager, parent.uid, "platform/templates"))
+    return decide(item(None, there, remembered, managed_by=held), Owner(parent.manager, parent.uid, "platform/templates"))
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,30 @@
+"""The rules of a parent that succeeds a Capsule replication."""
+
+from apis.intent import Creation
+from apis.reasons import Reason
+from policy.plan.decision import Decision, Owner, Verb
+from policy.plan.hooks import PlanHooks
+from policy.plan.rules import SKIPPED
+from policy.plan.writing.conflicts import repeated_conflict
+from policy.ssa.ownership import Live
+
+
+class HandOverHooks(PlanHooks):
+    """The parent inherits the targets of the replication under any policy."""
+
+    def amend(self, decision: Decision, live: Live, owner: Owner) -> Decision:
+        """Adopt a target of the replication. Without its status, the target counts as created unless the policy is Merge."""
+        item, predecessor = decision.item, owner.predecessor
+        desired = item.desired
+        if desired is None or predecessor is None:
+            return decision
+        is_interrupted = owner.manager in live.heirs and not item.managed_by
+        if not (predecessor.owns(desired, live) or is_interrupted):
+            return decision
+
+        listed = predecessor.targets
+        created = desired.policy.creation != Creation.MERGE if listed is None else listed.get(item.key, False)
+        if not item.condition:
+            return Decision(item, Verb.ADOPT, Reason.CONDITION_NOT_MET, SKIPPED, created=created, metadata_only=True)
+        conflict = repeated_conflict(item, desired, live, created=created)
+        return conflict or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)

@@ -1,0 +1,39 @@
+"""The rules of ownership that differ for a permit."""
+
+from apis.meta import Key
+from apis.reasons import Reason
+from policy.plan.decision import Decision, Item, Owner, Verb
+from policy.plan.hooks import PlanHooks
+from policy.plan.ownership.peers import Proof
+from policy.plan.ownership.provenance import is_managed
+from policy.plan.rules import delete
+from policy.ssa.ownership import Live
+
+_OF_RIVAL = (
+    "has created the object, and shares it only with its follow-ups:"
+    " extend that permit, wait for its end, or request a permit with another name or other parameters"
+)
+
+
+class PermitHooks(PlanHooks):
+    """A permit shares the objects that it creates only with its follow-ups, so that its end revokes the access."""
+
+    def amend(self, decision: Decision, live: Live, owner: Owner) -> Decision:  # noqa: ARG002 - the item has all that it needs
+        """Refuse the object of an unrelated permit, and delete a shared object at the end."""
+        item = decision.item
+        if item.desired is None:
+            is_shared = decision.reason == Reason.HELD_BY_ANOTHER
+            return delete(item, owner) if is_shared and not _outlasts_permit(item) else decision
+        rivals = item.proving(Proof.RIVAL)
+        if rivals and item.condition and not is_managed(item, owner):
+            return Decision(item, Verb.CONFLICT, Reason.FOREIGN, f"{rivals[0].title} {_OF_RIVAL}")
+        return decision
+
+
+def _outlasts_permit(item: Item) -> bool:
+    """Whether a successor or the platform keeps the object. Any parent keeps a volume, which grants nothing."""
+    return bool(item.proving(Proof.SUCCESSOR) or item.proving(Proof.ADOPTED)) or _is_volume(item.key)
+
+
+def _is_volume(key: Key) -> bool:
+    return key[:2] in (("", "PersistentVolumeClaim"), ("", "PersistentVolume"))

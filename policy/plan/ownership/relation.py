@@ -1,0 +1,78 @@
+"""Says how a parent relates to a live object. Each relation is a row of the table in `decide.py`."""
+
+from enum import Enum, auto
+
+from policy.plan.decision import Item, Owner
+from policy.plan.ownership.peers import Proof
+from policy.plan.ownership.precedence import is_evicting
+from policy.plan.ownership.provenance import is_managed, restored_origin, was_created
+
+
+class Relation(Enum):
+    """Whose object it is. A restored object has the relation that its origin annotation states."""
+
+    ABSENT = auto()
+    """The object does not exist."""
+    CREATED = auto()
+    """This parent has created the object or taken it over, and no other parent needs it."""
+    SHARED = auto()
+    """This parent has created or joined the object, and another parent needs it too."""
+    ADOPTED = auto()
+    """This parent has merged its fields into the object."""
+    RECLAIMED = auto()
+    """This parent has orphaned the object, which is unchanged since, or was interrupted while it took the object over."""
+    JOINABLE = auto()
+    """A parent of a related kind has created the object."""
+    OFFERED = auto()
+    """The parent that has created the object no longer wants it, and waits for this one."""
+    OFFERED_BY_LOCAL = auto()
+    """The same, if local parents offer the object to the platform."""
+    OF_LOCAL = auto()
+    """Only local parents manage the object, and this parent belongs to the platform."""
+    OF_OTHER = auto()
+    """A parent of equal or higher precedence keeps the object. It has adopted the object, or its kind is unrelated."""
+    REPLICATED = auto()
+    """A Capsule replication has applied the object."""
+    UNMANAGED = auto()
+    """Another client has created the object, and no parent keeps it."""
+
+
+def relation_of(item: Item, owner: Owner) -> Relation:
+    """The relation of a parent to the live object of one target."""
+    live = item.live
+    if live is None:
+        return Relation.ABSENT
+    if is_managed(item, owner) and not _has_left_to_platform(item):
+        return _to_own_object(item, owner)
+    if item.is_own_orphan or is_evicting(item, live, owner):
+        return Relation.RECLAIMED
+
+    is_local = bool(item.lower) and not item.kept_by
+    if item.is_joinable and is_local:
+        return Relation.OFFERED_BY_LOCAL
+    if item.is_joinable:
+        return Relation.OFFERED if item.offered_by else Relation.JOINABLE
+    if live.replications:
+        return Relation.REPLICATED
+    if is_local:
+        return Relation.OF_LOCAL
+    return Relation.OF_OTHER if item.kept_by else Relation.UNMANAGED
+
+
+def _has_left_to_platform(item: Item) -> bool:
+    """Whether the platform has taken an unwanted object. Only the outdated record still says that this parent manages it."""
+    return item.desired is None and bool(item.proving(Proof.EVICTED))
+
+
+def _to_own_object(item: Item, owner: Owner) -> Relation:
+    if not was_created(item, owner):
+        return Relation.ADOPTED
+    return Relation.SHARED if item.peers and _is_needed_by_another(item, owner) else Relation.CREATED
+
+
+def _is_needed_by_another(item: Item, owner: Owner) -> bool:
+    """Neither an exception nor this parent itself, under its UID from before a restore, keeps an object."""
+    origin = restored_origin(item, owner)
+    former_uid = "" if origin is None else origin.parent
+    exceptions = [override.hold for override in item.overrides if override.hold.has_baseline]
+    return any(hold.parent != former_uid and hold not in exceptions for hold in (*item.managed_by, *item.protected_by))

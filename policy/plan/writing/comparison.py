@@ -1,0 +1,66 @@
+"""Compares an object that a parent manages with its record and its desired state."""
+
+from apis.reasons import Reason
+from policy.plan.decision import Item, Owner
+from policy.plan.ownership.provenance import restored_origin
+from policy.ssa.dropped import has_dropped_keys
+from policy.ssa.lineage import is_outdated
+from policy.ssa.ownership import Holding, Live
+from policy.ssa.payload import Desired
+
+OLD_KEYS = "it has keys that are no longer rendered, and an edit of the Template removes them too"
+
+
+def compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created: bool) -> Reason:
+    """How the object differs from its desired state."""
+    record = item.record
+    if restored_origin(item, owner) is not None:
+        return Reason.RESTORED
+    if record is None:
+        return Reason.CHANGED
+    if record.payload != desired.digest or record.uid != live.uid:
+        return Reason.CHANGED
+
+    repairs = desired.write_options.repair
+    mine = live.held_by(owner.manager)
+    if mine is None:
+        return Reason.DRIFTED if repairs else Reason.UNCHANGED
+    has_exception_ended = mine.has_baseline and not owner.temporary and not any(each.active for each in item.overrides)
+    drifted = mine.fields != record.fields or (mine.mark == "created") != created or has_exception_ended
+    if repairs and drifted:
+        return Reason.DRIFTED
+
+    if _retains_keys(mine, desired):
+        return Reason.KEPT_SINCE_UPGRADE if spares_keys(mine, desired) else Reason.CHANGED
+    if _origin_differs(mine, desired, owner) or record.policy.protect != desired.policy.protect:
+        return Reason.CHANGED
+    # As a repair, these annotations wait for no wave, and start no rollout after an upgrade.
+    differs = mine.keeps != desired.states_keep or (repairs and is_outdated(mine.lineage, desired.lineage))
+    return Reason.DRIFTED if differs else Reason.UNCHANGED
+
+
+def metadata_differs(item: Item, desired: Desired, mine: Holding, owner: Owner) -> bool:
+    """Whether Copyhold's labels and annotations state another policy."""
+    protect_differs = item.record is not None and item.record.policy.protect != desired.policy.protect
+    return protect_differs or _origin_differs(mine, desired, owner) or mine.keeps != desired.states_keep
+
+
+def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:
+    """Whether the origin annotation is missing, as on targets of release 0.1.0, or states another `policy.protection`.
+
+    A permit's policy never changes, and an upgrade does not rewrite the targets of an Active permit. The orphan annotation of a
+    library's owner counts as part of the origin.
+    """
+    stated = not owner.restores or mine.protection == desired.policy.protection
+    return not stated or mine.orphans != desired.states_orphan
+
+
+def _retains_keys(mine: Holding, desired: Desired) -> bool:
+    """Whether a ConfigMap or Secret still has keys that are no longer rendered. Release 0.1.0 kept them for v1 instances."""
+    options = desired.write_options
+    return options.retain and options.repair and has_dropped_keys(desired.manifest, mine.data_keys)
+
+
+def spares_keys(mine: Holding, desired: Desired) -> bool:
+    """Whether keys that are no longer rendered must stay, because nothing was edited since the upgrade."""
+    return desired.write_options.spared is not None and _retains_keys(mine, desired)

@@ -1,0 +1,30 @@
+"""Keeps a conflict that only an attempted write reveals, so that the write is not repeated in a loop."""
+
+from apis.reasons import Reason
+from apis.seen import ConflictBasis
+from policy.plan.decision import Decision, Item, Verb
+from policy.ssa.ownership import Live
+from policy.ssa.payload import Desired, digest_of
+
+TRIED = frozenset({Reason.FIELD_TAKEN, Reason.CONTROLLER_TAKEN})
+"""Conflicts that only an attempted write reveals. The write is retried when the object, the payload or `force` changes."""
+
+
+def repeated_conflict(item: Item, desired: Desired, live: Live, *, created: bool) -> Decision | None:
+    """Repeat the recorded Conflict if nothing has changed since the last attempt."""
+    record = item.record
+    if record is None or record.reason not in TRIED or item.overrides:  # a permit begins and ends without a new version
+        return None
+    if record.seen != conflict_basis(desired, live, item.offered_by):
+        return None
+    return Decision(item, Verb.CONFLICT, record.reason, record.message, created=created)
+
+
+def conflict_basis(desired: Desired, live: Live, offered_by: tuple[str, ...] = ()) -> ConflictBasis:
+    """The state on which a Conflict was decided.
+
+    The Conflict remains until the object, the payload, `force`, a peer or an offer changes.
+    """
+    peers = digest_of([*desired.peers, *offered_by]) if desired.peers or offered_by else ""
+    forcing = "force" if desired.policy.force and not offered_by else peers
+    return ConflictBasis.of(payload=desired.digest, version=live.version, forcing=forcing)
