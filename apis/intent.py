@@ -192,7 +192,7 @@ class WriteOptions:
     keep: tuple[str, ...] = field(default=(), compare=False)  # key prefixes and finalizers that `ignore` cannot change
     once: bool = field(default=False, compare=False)  # the instance freezes after this apply
     # Set while a v1 instance is unedited since an upgrade. Its dropped keys stay, and a null removes none of these strings.
-    spared: frozenset[str] | None = field(default=None, compare=False)
+    kept_values: frozenset[str] | None = field(default=None, compare=False)
     generated: bool = field(default=False, compare=False)  # it has generated values, which a restore may bring back
     crd_file: bool = False  # a CRD from a chart's `crds/` folder: it is never deleted, and only its creator updates it
     stays: bool = False  # it outlives its instance, so it has `deletion: Orphan` and no reference to `owner`

@@ -49,8 +49,8 @@ from policy.plan.writing.write_options import (
     PreparedApply,
     as_sole_owner,
     lacks_owner,
-    looks,
     marks_update,
+    needs_live_object,
     prepare_apply,
     reclaimed_entries,
     without,
@@ -210,7 +210,7 @@ class DryRun:
     async def _read(self, resource: Resource, decision: Decision, owner: Owner) -> Manifest | None:
         """If the controller must read the object too, the ServiceAccount's own read shows a missing permission."""
         key = decision.key
-        needs_get = looks(decision) or may_inherit(decision, owner) or concerns_exception(decision, owner)
+        needs_get = needs_live_object(decision) or may_inherit(decision, owner) or concerns_exception(decision, owner)
         listed = self._listed.find(resource, key.namespace, key.name) if self._listed and not needs_get else None
         return listed or await self._cluster.get(resource, key.namespace, key.name, actor=actor_for(owner))
 
@@ -277,7 +277,7 @@ def _prepare(decision: Decision, owner: Owner, before: Manifest | None, stored: 
 
 
 def _with_options(decision: Decision, owner: Owner, before: Manifest | None, stored: Lists | None) -> PreparedApply:
-    if before is None or not looks(decision):
+    if before is None or not needs_live_object(decision):
         return PreparedApply(decision, to_apply(decision, owner, pinned=False))
     writing = prepare_apply(decision, owner, before, stored)
     if not any(one["path"].startswith("/metadata/ownerReferences/") for one in writing.before):

@@ -18,7 +18,7 @@ from policy.plan.ownership.precedence import locks, sharing_note
 from policy.plan.ownership.provenance import deleted_parents, is_managed
 from policy.plan.ownership.takeovers import takeover_note, was_taken
 from policy.plan.subjects import recorded_people
-from policy.plan.writing.comparison import OLD_KEYS, spares_keys
+from policy.plan.writing.comparison import OLD_KEYS, keeps_keys
 from policy.plan.writing.conflicts import TRIED, conflict_basis
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
@@ -133,7 +133,7 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         ok=True,
         reason=Reason.SUCCEEDED,
     )
-    if mine is not None and spares_keys(mine, desired):
+    if mine is not None and keeps_keys(mine, desired):
         record = replace(record, reason=Reason.KEPT_SINCE_UPGRADE, message=OLD_KEYS)
     return _with_override(record, decision, owner, live) if decision.item.overrides else record
 

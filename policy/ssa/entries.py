@@ -186,7 +186,7 @@ def part_of(value: Any, key: str) -> Any:
     )
 
 
-def sheltered(found: Manifest, holder: str, manifest: Manifest | None = None) -> Entries:
+def with_unowned_keys_kept(found: Manifest, holder: str, manifest: Manifest | None = None) -> Entries:
     """Assign an owner to the unowned keys of the maps that a parent is about to release, such as `data` or `spec.hard`.
 
     The API server removes a map as a whole when its last owned key is released. The parent releases all maps, or with a

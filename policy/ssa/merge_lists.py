@@ -16,7 +16,7 @@ import orjson
 
 from apis.meta import LISTS_PREFIX, Manifest
 from apis.values import value_class
-from policy.ssa.entries import below, entries_of, field_set, granted, is_own, replacing, sheltered
+from policy.ssa.entries import below, entries_of, field_set, granted, is_own, replacing, with_unowned_keys_kept
 from policy.ssa.fields import at
 from policy.ssa.ownership import MANAGER_PREFIX, pointer
 from policy.ssa.payload import digest_of
@@ -73,15 +73,15 @@ def merged(manifest: Manifest, wanted: Lists, found: Manifest, member: Member) -
 
 
 def leave(
-    found: Manifest, member: Member, *, merging: Collection[str] = (), manifest: Manifest | None = None, shelter: bool = True
+    found: Manifest, member: Member, *, merging: Collection[str] = (), manifest: Manifest | None = None, keep_unowned: bool = True
 ) -> list[Manifest]:
     """The JSON patch operations that remove the parent's entries from the recorded lists that it is no longer `merging`.
 
     The other entries get an owner, so that they survive the next apply. If its `manifest` has the list, all entries stay.
-    With `shelter`, the unowned keys of released maps get an owner too.
+    With `keep_unowned`, the unowned keys of released maps get an owner too.
     """
     operations: list[Manifest] = []
-    entries = sheltered(found, member.holder, manifest) if shelter else entries_of(found)
+    entries = with_unowned_keys_kept(found, member.holder, manifest) if keep_unowned else entries_of(found)
     for path in _record(found, member.recorded_as):
         live = _live(found, path)
         if path in merging or not live:

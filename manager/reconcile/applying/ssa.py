@@ -17,8 +17,8 @@ from policy.plan.writing.apply_body import to_apply
 from policy.plan.writing.overrides import concerns_exception, with_exception
 from policy.plan.writing.write_options import (
     PreparedApply,
-    looks,
     may_release_maps,
+    needs_live_object,
     prepare_apply,
     prepare_create,
     prepare_pinned,
@@ -164,7 +164,7 @@ async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> Prepare
 
     Raises Blocked (ControllerTaken), Stale if the object was replaced since planning, and the problems of reading.
     """
-    required = looks(decision) or concerns_exception(decision, owner)
+    required = needs_live_object(decision) or concerns_exception(decision, owner)
     reads = required or may_release_maps(decision) or records_added_fields(decision, owner)
     if reads and (found := await try_read(cluster, owner, decision, required=required)):
         return await _prepare_for(cluster, owner, decision, found)
@@ -177,7 +177,7 @@ async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> Prepare
 
 async def _prepare_for(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> PreparedApply:
     """Build the request for this version of the object."""
-    if looks(decision) or may_release_maps(decision):
+    if needs_live_object(decision) or may_release_maps(decision):
         writing = prepare_apply(decision, owner, found, await stored_entries(cluster, owner, decision, found))
     else:
         writing = prepare_pinned(decision, owner, found)

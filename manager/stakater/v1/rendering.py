@@ -99,7 +99,7 @@ def _rendered_instance(
 ) -> RenderedInstance | Problem:
     if isinstance(rendered, Problem):
         return rendered
-    spared = former_texts(one.chosen.manifest, one.chosen.given) if v1_kept_for(inputs.parent, one.chosen.manifest) else None
+    kept = former_texts(one.chosen.manifest, one.chosen.given) if v1_kept_for(inputs.parent, one.chosen.manifest) else None
 
     def written(document: Document, *, retain: bool) -> Document:
         manifest = document.manifest
@@ -107,7 +107,7 @@ def _rendered_instance(
         how = write_options(manifest, inputs.parent, one.chosen.manifest, cluster_scoped=scoped, retain=retain)
         given = document.write_options
         how = replace(how, crd_file=given.crd_file, stays=retain and stays(manifest, crd_file=given.crd_file))
-        return replace(document, write_options=replace(how, spared=spared, generated=given.generated, secret=given.secret))
+        return replace(document, write_options=replace(how, kept_values=kept, generated=given.generated, secret=given.secret))
 
     # A copy follows its source, so that a key that was removed there, such as a revoked password, is removed here too.
     # The annotations of the source do not keep it.

@@ -31,7 +31,7 @@ def compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created: 
         return Reason.DRIFTED
 
     if _retains_keys(mine, desired):
-        return Reason.KEPT_SINCE_UPGRADE if spares_keys(mine, desired) else Reason.CHANGED
+        return Reason.KEPT_SINCE_UPGRADE if keeps_keys(mine, desired) else Reason.CHANGED
     if _origin_differs(mine, desired, owner) or record.policy.protect != desired.policy.protect:
         return Reason.CHANGED
     # As a repair, these annotations wait for no wave, and start no rollout after an upgrade.
@@ -61,6 +61,6 @@ def _retains_keys(mine: Holding, desired: Desired) -> bool:
     return options.retain and options.repair and has_dropped_keys(desired.manifest, mine.data_keys)
 
 
-def spares_keys(mine: Holding, desired: Desired) -> bool:
+def keeps_keys(mine: Holding, desired: Desired) -> bool:
     """Whether keys that are no longer rendered must stay, because nothing was edited since the upgrade."""
-    return desired.write_options.spared is not None and _retains_keys(mine, desired)
+    return desired.write_options.kept_values is not None and _retains_keys(mine, desired)

@@ -51,7 +51,7 @@ class PreparedApply:
     found: Manifest | None = None  # the object, if the apply must record the fields that it adds to it
 
 
-def looks(decision: Decision) -> bool:
+def needs_live_object(decision: Decision) -> bool:
     """Whether the live object must be read to build the apply."""
     desired = decision.item.desired
     if desired is None or decision.item.live is None:
@@ -148,7 +148,7 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     assert desired is not None  # noqa: S101 - only desired targets are applied
     created, before = _resolve_controller(decision, desired, found)
     fields = entry_of(found, owner.manager) or {}
-    desired = _with_spared(decision, desired, found, fields)
+    desired = _with_kept_values(decision, desired, found, fields)
     manifest = desired.manifest
 
     item = replace(decision.item, desired=desired)
@@ -167,8 +167,8 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
         manifest = restore_identity(_without_added_metadata(manifest, desired), desired.manifest, desired.write_options.keep)
 
     wanted = atomic({**lists_in(manifest, desired.policy.merge_lists), **(stored or {})}, found)
-    shelter = _has_unowned_keys(replace(decision, created=created))
-    before += leave(found, member(decision, owner), merging=wanted, manifest=manifest, shelter=shelter)
+    keep_unowned = _has_unowned_keys(replace(decision, created=created))
+    before += leave(found, member(decision, owner), merging=wanted, manifest=manifest, keep_unowned=keep_unowned)
     manifest = merged(manifest, wanted, found, member(decision, owner))
 
     uid = found["metadata"]["uid"]
@@ -193,15 +193,15 @@ def _retained(decision: Decision, applied: Manifest, manifest: Manifest) -> Mani
     return retained
 
 
-def _with_spared(decision: Decision, desired: Desired, found: Manifest, fields: Manifest) -> Desired:
+def _with_kept_values(decision: Decision, desired: Desired, found: Manifest, fields: Manifest) -> Desired:
     """Add the values that release 0.1.0 had left in the target, if only the upgrade or a repair would remove them."""
-    spared = desired.write_options.spared
+    kept = desired.write_options.kept_values
     record = decision.item.record
-    if spared is None or record is None or not desired.write_options.retain:
+    if kept is None or record is None or not desired.write_options.retain:
         return desired
 
     owned = extract(found, fields)
-    texts = [*spared, *(b64encode(text.encode()).decode() for text in spared)]
+    texts = [*kept, *(b64encode(text.encode()).decode() for text in kept)]
     nulls = tuple(path for path in desired.nulls if _at(owned, path) not in texts)
     if record.payload != desired.digest and nulls == desired.nulls:
         return desired

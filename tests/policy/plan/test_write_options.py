@@ -12,7 +12,7 @@ from apis.meta import MANAGED, PARENT_PREFIX, Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
 from policy.plan.decide import Decision, Verb
-from policy.plan.writing.write_options import PreparedApply, looks, prepare_apply, retain_fields
+from policy.plan.writing.write_options import PreparedApply, needs_live_object, prepare_apply, retain_fields
 from policy.ssa.ownership import observe
 from policy.ssa.payload import Desired, normalise, nulls
 from tests.support.build import INSTANCE, ME, OWNER, applied, entry, item, live, stored, want
@@ -301,7 +301,7 @@ def test_object_is_read_only_if_its_write_options_need_it(
     write_options: WriteOptions, verb: Verb, there: bool, needed: bool
 ) -> None:
     of = item(want(write_options=write_options), live() if there else None)
-    assert looks(Decision(of, verb, Reason.CHANGED)) is needed
+    assert needs_live_object(Decision(of, verb, Reason.CHANGED)) is needed
 
 
 def test_apply_is_pinned_to_the_version_that_was_read() -> None:
