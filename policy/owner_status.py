@@ -15,6 +15,7 @@ from typing import Any
 from apis.meta import Manifest, Ref
 from apis.record import Record
 from policy.inventory import REASONS, status_items
+from policy.upgrade.library_owners import presumed_writer
 
 ITEMS, INDEX, READY = "processedItems", "targetRecords", "Ready"
 _NAMES = {ITEMS: ITEMS, INDEX: "records"}
@@ -75,16 +76,13 @@ def with_writer(stored: Manifest, patch: Manifest, type_: str) -> Manifest:
 
 
 def other_writer(stored: Manifest, type_: str) -> str | None:
-    """The type of another condition that reports on the inventory, unless the program has removed or overwritten it.
-
-    Releases before 0.4.0 stored no type. Their inventory belongs to any caller that has a condition.
-    """
-    writer = _writer(stored)
-    if writer == type_ or (writer is None and ready_in(stored, type_)):
-        return None
+    """The type of another condition that reports on the inventory, unless the program has removed or overwritten it."""
     conditions = (each for each in stored.get("conditions") or () if isinstance(each, dict))
-    types = (str(each.get("type")) for each in conditions if str(each.get("reason")) in REASONS)
-    return next((each for each in types if writer in (None, each)), None)
+    reported = [str(each.get("type")) for each in conditions if str(each.get("reason")) in REASONS]
+    writer = _writer(stored)
+    if writer is None:
+        writer = presumed_writer(type_, reported, has_condition=bool(ready_in(stored, type_)))
+    return writer if writer != type_ and writer in reported else None
 
 
 def _writer(status: Manifest) -> str | None:

@@ -11,10 +11,10 @@ from apis.problems import Invalid
 from policy.indexes import Index, Label, label_terms, selector_terms, tracked
 from policy.inventory import is_of_predecessor
 from policy.plan.dependencies import satisfies_dependents
-from policy.plan.upgrade import stalled_at_upgrade
 from policy.rbac.prune_roles import is_waiting
 from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of, terminating
 from policy.tenancy_index import TenancyIndex, tenant_selector
+from policy.upgrade.parents import stalled_at_upgrade
 
 
 @dataclass(slots=True)

@@ -19,7 +19,7 @@ from typing import NamedTuple
 
 import structlog
 
-from apis.meta import GROUP, Manifest
+from apis.meta import Manifest
 from apis.problems import Gone, Problem, Stale
 from manager.election.group import ElectionGroup
 from manager.kube.interfaces import Cluster, Resource
@@ -45,20 +45,13 @@ from policy.election.leases import (
     stopping,
 )
 from policy.kube.history import marks_of, rewound
+from policy.upgrade.leases import CURRENT_PROTOCOL, PROTOCOL, is_outdated
 
 Clock = Callable[[], float]
 Connect = Callable[[], AbstractAsyncContextManager[Cluster]]
 """Opens a cluster with its own connections. It is called, entered and exited inside the thread."""
 
 API_VERSION = "coordination.k8s.io/v1"
-
-PROTOCOL = f"{GROUP}/protocol"
-"""An annotation on every Lease. Release 0.1.0 does not write it."""
-
-CURRENT_PROTOCOL = "3"
-
-OUTDATED_PROTOCOLS = (None, "2")
-"""Releases 0.1.0 to 0.3.0. They generate a chart's passwords again when they gain a shard."""
 
 TICK = 0.25
 """The maximum seconds between two decisions. A decision sends no request unless one is due."""
@@ -469,5 +462,5 @@ def lease_of(manifest: Manifest) -> Lease:
         transitions=spec.get("leaseTransitions") or 0,
         duration=float(spec.get("leaseDurationSeconds") or 0),
         acquired=spec.get("acquireTime") or "",
-        outdated=(metadata.get("annotations") or {}).get(PROTOCOL) in OUTDATED_PROTOCOLS,
+        outdated=is_outdated(metadata.get("annotations") or {}),
     )

@@ -38,10 +38,11 @@ from manager.reconcile.storage.recover import recover
 from manager.stakater.cleanup import unhold
 from manager.stakater.handover import hand_over
 from policy.kube.timestamps import format_time
-from policy.permits.schedule import is_finished, is_old_denial, kept_until
+from policy.permits.schedule import is_finished, kept_until
 from policy.plan.deletion import ORPHANING
 from policy.rbac import generated
 from policy.ssa.ownership import is_library
+from policy.upgrade.permits import is_kept_denial
 
 POLL_INTERVAL = 1.0
 """Seconds between two checks while waiting."""
@@ -203,7 +204,7 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
 
 def _retained_until(parent: Parent) -> str:
     """The time until which the controller retains an ended permit. Empty for every other parent."""
-    retained = parent.traits.temporary and is_finished(parent.status) and not is_old_denial(parent.object)
+    retained = parent.traits.temporary and is_finished(parent.status) and not is_kept_denial(parent.object)
     until = kept_until(parent.status, deleting=True) if retained else None
     return format_time(until) if until is not None and until > datetime.now(UTC) else ""
 

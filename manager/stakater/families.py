@@ -21,7 +21,7 @@ from manager.stakater.v2 import reconciler as v2
 from manager.stakater.v2.templates import V2TemplateLoop
 from policy.inventory import is_of_predecessor
 from policy.ssa.entries import pinned
-from policy.stakater.generated.status import STORED
+from policy.upgrade.renderings import STORED
 
 log = structlog.get_logger("copyhold")
 

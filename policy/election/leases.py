@@ -10,8 +10,8 @@ to a Lease by resourceVersion:
 
 A fence limits only when a write is sent. A write that reached the server in time may still be executed later.
 
-A member of an older release is outdated, and must not gain a shard. While one is alive, each current replica also writes a member
-Lease for each of the `placeholders`. They change only the assignment, so the guarantees above do not depend on them.
+An outdated member (`policy/upgrade/leases.py`) must not gain a shard. While one is alive, each current replica also writes
+a member Lease for each of the `placeholders`. They change only the assignment, so the guarantees above do not depend on them.
 """
 
 from collections.abc import Iterable, Mapping
@@ -77,7 +77,7 @@ class Lease:
     transitions: int = 0
     duration: float = 4.0
     acquired: str = ""  # wall clock time, only for display
-    outdated: bool = False  # an older release wrote it
+    outdated: bool = False  # see `policy/upgrade/leases.py`
 
 
 @value_class

@@ -1,6 +1,6 @@
-"""Placeholders are members without a process. They make the replicas of an older release assign no shard to themselves.
+"""Placeholders are members without a process. They make outdated replicas assign no shard to themselves.
 
-Releases up to 0.3.0 divide the shards among the holders of all member Leases, with the rule in `membership.owner`.
+Outdated replicas (`policy/upgrade/leases.py`) divide the shards among the holders of all member Leases, by `membership.owner`.
 """
 
 from functools import lru_cache

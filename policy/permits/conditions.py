@@ -23,7 +23,7 @@ READY_BY_PHASE: dict[Phase, tuple[str, str, str]] = {
 }
 """The status, reason and message of the Ready condition at the start of each phase."""
 
-OLD_DENIAL = (
+KEPT_DENIAL = (
     "False",
     Phase.DENIED,
     "request was denied under release 0.1.0, so it is kept until you end it with `copyhold permit expire`",

@@ -14,11 +14,12 @@ from policy.permits.conditions import enter_phase, with_ready
 from policy.permits.errors import Refused
 from policy.permits.reasons import NOT_APPROVABLE, TransitionReason
 from policy.permits.request import UserRequest, illegal, unsupported
-from policy.permits.schedule import UNDECIDED, deadline, is_old_denial, rules_of
+from policy.permits.schedule import UNDECIDED, deadline, rules_of
 from policy.permits.snapshot import Snapshot
 from policy.permits.status_patch import adjust
 from policy.permits.terms import check_approval, check_comment, counting, quorum
 from policy.permits.transition import Change, Transition
+from policy.upgrade.permits import is_kept_denial
 
 _CLEARED = "earlier approvals do not count, because they are too old or for another digest, or the template was changed"
 
@@ -115,6 +116,6 @@ def deny(ask: UserRequest) -> Change:
         review["message"] = ask.wish.message
     step = Transition(Phase.DENIED, ask.actor, TransitionReason.DENIED, ask.wish.message)
     status = enter_phase(ask.status | {"review": review}, Phase.DENIED, ask.now)
-    if is_old_denial(ask.permit | {"status": status}):  # only the request is old, so the usual retention applies
+    if is_kept_denial(ask.permit | {"status": status}):  # only the request is old, so the usual retention applies
         status = with_ready(status, ask.now, "False", Phase.DENIED, "the request was denied")
     return Change(status, step)

@@ -25,10 +25,10 @@ from apis.copyhold.permitstatus import Phase
 from apis.copyhold.permittemplate import Approvals
 from apis.meta import Manifest
 from apis.values import value_class
-from policy.kube.conditions import ready_of
 from policy.kube.timestamps import EARLIEST, later, parse_time
 from policy.permits.extension import OVERLAP
 from policy.permits.reasons import NOT_APPROVABLE, TransitionReason
+from policy.upgrade.permits import is_kept_denial
 
 _VALID_FOR = Approvals().valid_for
 
@@ -75,7 +75,7 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
     status = permit.get("status") or {}
     phase = phase_of(status)
     deleting = bool(permit["metadata"].get("deletionTimestamp"))
-    if is_old_denial(permit) and not holds(status):
+    if is_kept_denial(permit) and not holds(status):
         return Due(Action.DELETE if deleting else Action.RETAIN)
     if phase in ENDED or (deleting and phase is None):
         return _due_after_end(status, now, None if namespace_terminating else kept_until(status, deleting=deleting))
@@ -104,16 +104,6 @@ def due(permit: Manifest, now: datetime, *, namespace_terminating: bool = False)
             return _act_or_expire(
                 deadline(permit) if undecided else None, now, TransitionReason.DEADLINE_EXCEEDED, Action.TAKE_BACK
             )
-
-
-def is_old_denial(permit: Manifest) -> bool:
-    """Whether release 0.1.0 denied the permit. That release kept a denied permit until a user ended it.
-
-    Its `spec.requester.seal` has no time. Only the wording of the Ready message shows that 0.1.0 also wrote the denial.
-    """
-    status, seal = permit.get("status") or {}, ((permit.get("spec") or {}).get("requester") or {}).get("seal")
-    denied = status.get("phase") == Phase.DENIED and ready_of(status).get("message", "").startswith("request was denied")
-    return denied and not status.get("keepUntil") and seal is not None and "time" not in seal
 
 
 def phase_of(status: Manifest) -> Phase | None:

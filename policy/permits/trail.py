@@ -22,6 +22,7 @@ from apis.values import value_class
 from policy.kube.canonical import canonical
 from policy.kube.timestamps import format_time
 from policy.permits.transition import Transition
+from policy.upgrade.permits import signed_seal
 
 Sign = Callable[[bytes], tuple[str, str]]
 """Signs bytes. Returns the ID of the key, and the signature in base64."""
@@ -164,7 +165,5 @@ def _seal_text(permit: Manifest, name: str) -> bytes:
     if isinstance(spec.get("requester"), Mapping):
         requester = dict(spec["requester"])
         seal = requester.pop("seal", None)
-        # A seal of release 0.1.0 has only key and signature.
-        rest = {key: value for key, value in seal.items() if key not in ("key", "signature")} if isinstance(seal, Mapping) else {}
-        spec["requester"] = requester | ({"seal": rest} if rest else {})
+        spec["requester"] = requester | signed_seal(seal)
     return canonical({"name": name, "namespace": (permit.get("metadata") or {}).get("namespace") or "", "spec": spec})

@@ -2,12 +2,11 @@
 
 from dataclasses import asdict
 
-from apis.intent import Group, GroupRef, Intent, Pace, Query
+from apis.intent import Group, GroupRef, Intent, Pace
 from apis.meta import text_at
 from apis.record import Record
 from policy.ssa.payload import digest_of
-
-_LATER_FIELDS = frozenset({"for_each", "where", "status", "rename_keys"})
+from policy.upgrade.digests import digest_input
 
 
 def group_refs(intent: Intent) -> list[GroupRef]:
@@ -36,13 +35,6 @@ def _path(group: Group, position: int) -> str:
 
 def _id(group: Group, position: int) -> str:
     return group.name if _is_named(group, position) else content_digest(group)
-
-
-def digest_input(value: Group | Query) -> dict[str, object]:
-    """The fields for a stored digest. Those that release 0.3.0 did not have count only if they are set."""
-    return asdict(
-        value, dict_factory=lambda pairs: {name: stated for name, stated in pairs if stated or name not in _LATER_FIELDS}
-    )
 
 
 def content_digest(group: Group) -> str:

@@ -13,7 +13,7 @@ from apis.reasons import Reason
 from apis.record import SHARED, Record
 from policy.health.rules import needs_check
 from policy.plan.decide import Decision
-from policy.plan.groups import CurrentGroups, digest_input, group_refs
+from policy.plan.groups import CurrentGroups, group_refs
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
 from policy.rollout.baseline import ABSENT, all_return, has_changed, newcomers, returns
@@ -23,6 +23,7 @@ from policy.rollout.revision import Revision
 from policy.rollout.targets import counts, is_change, is_pruned, is_withdrawn_in_waves, withdrawn_in_waves
 from policy.rollout.waves import Fleet
 from policy.ssa.payload import digest_of
+from policy.upgrade.digests import digest_input
 
 
 class Planned(NamedTuple):

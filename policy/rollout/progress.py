@@ -1,7 +1,7 @@
 """`status.rollout`, and the annotations with which users steer a rollout."""
 
 from collections.abc import Mapping
-from dataclasses import field, replace
+from dataclasses import field
 from enum import StrEnum
 
 from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT, Manifest
@@ -21,6 +21,7 @@ from policy.rollout.parts import (
 )
 from policy.rollout.waves import Units
 from policy.ssa.payload import digest_of
+from policy.upgrade.rollouts import current_rollout
 
 LONGEST_TOKEN = 64
 """The status stores a longer value of an annotation as a digest."""
@@ -88,24 +89,15 @@ class Progress:
     @classmethod
     def of(cls, status: Manifest) -> "Progress":
         """Read it from the status of a parent."""
-        stored = status.get("rollout") or {}
-        position = read_part(Position, stored)
-        health = read_part(UnitHealth, stored)
-        digests = read_part(Digests, stored)
-
-        # Release 0.2.0 stored neither `declared` nor `unhealthy`, and counted the timeout from the apply.
-        awaited_since = None if position.healthy_since else position.applied_at
-        if awaited_since and not digests.declared:
-            health = replace(health, unhealthy=dict.fromkeys(position.current, awaited_since))
-
+        stored = current_rollout(status.get("rollout") or {})
         return cls(
             phase=Phase(stored.get("phase", Phase.COMPLETE)),
             waiting_for=stored.get("waitingFor") or "",
             halt=Halt.of(stored["halt"]) if "halt" in stored else None,
-            position=position,
+            position=read_part(Position, stored),
             backlog=read_part(Backlog, stored),
-            health=health,
-            digests=digests,
+            health=read_part(UnitHealth, stored),
+            digests=read_part(Digests, stored),
             items=read_part(Items, stored),
             handled=read_part(HandledRequests, stored),
             summary=read_part(Summary, stored),

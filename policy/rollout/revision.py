@@ -8,6 +8,7 @@ from policy.rollout.halt import Rendered
 from policy.rollout.parts import Position
 from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
 from policy.rollout.waves import Fleet, Units
+from policy.upgrade.rollouts import is_fixed_without_halt
 
 MAX_RESTARTS = 2
 """The number of consecutive restarts that sources may cause. A later version then waits until an overdue wave is applied."""
@@ -115,17 +116,9 @@ def _is_fixed(progress: Progress, before: Progress, found: Revision) -> bool:
     if before.phase is not Phase.HALTED:
         return False
     if before.halt is None:
-        return _is_fixed_without_digests(progress, found)
+        retried = found.retried & found.unready
+        return is_fixed_without_halt(failed, progress.pending, outdated=found.outdated, retried=retried, replaced=found.replaced)
     return before.halt.is_fixed(found.rendered, edited=found.declared != before.digests.declared, failing=failed <= found.unready)
-
-
-def _is_fixed_without_digests(progress: Progress, found: Revision) -> bool:
-    """Release 0.2.0 did not store what had failed. A refused target looks changed after any edit, so it proves no fix."""
-    failed = progress.health.unaccepted
-    if not progress.pending:  # the failed change cannot spread
-        return not failed.isdisjoint(found.retried & found.unready)
-    is_reverted = progress.pending.isdisjoint(found.outdated)
-    return is_reverted or not failed.isdisjoint(found.replaced)
 
 
 def _restart(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, edited: bool) -> Progress:

@@ -8,7 +8,6 @@ from functools import reduce
 
 from apis.meta import ADDED_PREFIX, OVERRIDDEN_PREFIX, Manifest, Ref
 from policy.kube import velero
-from policy.ssa import released_records
 from policy.ssa.baseline_values import (
     ABSENT,
     VERSION,
@@ -27,6 +26,7 @@ from policy.ssa.ownership import Holding, entry_of, own_marks, pointer
 from policy.ssa.permit_marks import PermitMarks, permit_marks
 from policy.ssa.transfer import Transfer, inherited
 from policy.ssa.writers import WIPED, without_marks
+from policy.upgrade.annotations import listed_fields, with_listed_fields
 
 
 def with_added_fields(body: Manifest, uid: str, before: Manifest, after: Manifest) -> Manifest:
@@ -95,16 +95,14 @@ def removal_patch(found: Manifest, uid: str) -> list[Manifest] | None:
 
 
 def _recorded(found: Manifest, uid: str) -> Fields:
-    """The fields in a permit's record, in the form of any release."""
-    if (shared := released_records.shared_fields(found, uid)) is not None and (applied := _applied(found, uid)):
-        return applied - shared
-    return _fields(stored_record(found, uid)) | (released_records.added_fields(found, uid) or frozenset())
+    """The fields in a permit's record."""
+    return with_listed_fields(found, uid, _fields(stored_record(found, uid)), _applied(found, uid))
 
 
 def _complete_record(found: Manifest, permit: PermitMarks) -> Fields | None:
     """The fields in a permit's record, if it is known to name all of them for this API version."""
-    if permit.amended:
-        return released_records.added_fields(found, permit.uid)
+    if permit.has_field_list:
+        return listed_fields(found, permit.uid)
     values = stored_record(found, permit.uid)
     return _fields(values) if values.get(VERSION) == found["apiVersion"] else None
 

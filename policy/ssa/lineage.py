@@ -6,6 +6,7 @@ from hashlib import blake2b
 from typing import NamedTuple
 
 from apis.meta import Key
+from policy.upgrade.annotations import may_omit_lineage
 
 MAX_INHERITED = 200
 """How many ancestors of its sources a target keeps."""
@@ -85,8 +86,5 @@ def fingerprint(text: str) -> str:
 
 
 def is_outdated(stated: str, lineage: Lineage) -> bool:
-    """Whether an annotation with this fingerprint needs an apply.
-
-    The targets of releases before 0.4.0 have none. They get it with their next change, or when a source has one.
-    """
-    return bool(stated or lineage.inherited) and stated != fingerprint(format_lineage(lineage))
+    """Whether an annotation with this fingerprint needs an apply."""
+    return not may_omit_lineage(stated, lineage.inherited) and stated != fingerprint(format_lineage(lineage))

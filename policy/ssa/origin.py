@@ -6,25 +6,21 @@ The value names the object itself, so that a copy on another object means nothin
 `copyhold.dev/managed`, admission lets only the controller and an administrator set it (`manager/admission/origin.py`).
 
 A permit never takes over a restored target. Its origin tells the controller how to revoke the target without the permit, and has
-the word `orphan` in place of `created` or `adopted` for `deletion: Orphan`. Releases 0.4.0 and 0.5.0 wrote `amended` for
-adopted, with a list of the added fields. Without that word, a user may have written the list before admission guarded it.
+the word `orphan` in place of `created` or `adopted` for `deletion: Orphan`.
 """
 
 from collections.abc import Iterator
 
 from apis.meta import (
     ACCOUNT_PREFIX,
-    ACTIVE_UNTIL_PREFIX,
     GROUP,
     MANAGED,
     ORIGIN_PREFIX,
-    PARENT_PREFIX,
-    PROTECTED,
-    TARGET_PREFIX,
     Key,
     Manifest,
 )
 from apis.values import value_class
+from policy.upgrade.annotations import has_field_list, unnamed_permits, untitled_origins
 
 PERMIT_TITLE = "ResourcePermit/"
 PERMIT_MANAGER = f"{GROUP}/resourcepermit/"
@@ -36,7 +32,7 @@ LOCAL_TITLE = "TenantResource/"
 
 @value_class
 class Origin:
-    """The origin of an object for one parent. Release 0.1.0 wrote no origin, so its protected targets have no `title`."""
+    """The origin of an object for one parent. It has no `title` if it is derived from other annotations."""
 
     parent: str  # the UID
     target: str  # the object that the metadata names
@@ -44,7 +40,7 @@ class Origin:
     title: str = ""  # `<Kind>/<namespace>/<name>` of the parent
     user: str = ""  # the user name of the parent's ServiceAccount, if there is no title
     orphan: bool = False
-    amended: bool = False
+    has_field_list: bool = False  # a permit's record lists fields without their earlier values
 
     def names(self, key: Key, title: str, user: str) -> bool:
         """Whether it names this object and a parent with this title. Without a title, the ServiceAccount must match."""
@@ -76,12 +72,11 @@ def origins(metadata: Manifest) -> Iterator[Origin]:
         if key.startswith(ORIGIN_PREFIX) and (parts := _parts(value)):
             target, word, _, title = parts
             uid = key.removeprefix(ORIGIN_PREFIX)
-            yield Origin(uid, target, word == "created", title=title, orphan=word == "orphan", amended=word == "amended")
-        elif key.startswith(TARGET_PREFIX) and PROTECTED in labels:
-            uid = key.removeprefix(TARGET_PREFIX)
-            if f"{ORIGIN_PREFIX}{uid}" not in annotations:
-                created = labels.get(f"{PARENT_PREFIX}{uid}") == "created"
-                yield Origin(uid, value, created, user=annotations.get(f"{ACCOUNT_PREFIX}{uid}", ""))
+            yield Origin(
+                uid, target, word == "created", title=title, orphan=word == "orphan", has_field_list=has_field_list(word)
+            )
+    for untitled in untitled_origins(metadata):
+        yield Origin(untitled.parent, untitled.target, untitled.created, user=untitled.user)
 
 
 def unguarded(metadata: Manifest) -> list[str]:
@@ -90,21 +85,6 @@ def unguarded(metadata: Manifest) -> list[str]:
         return []
     accounts = {f"{ACCOUNT_PREFIX}{uid}" for uid in unnamed_permits(metadata)}
     return [key for key in metadata.get("annotations") or {} if key.startswith(ORIGIN_PREFIX) or key in accounts]
-
-
-def unnamed_permits(metadata: Manifest) -> list[str]:
-    """The UIDs of the permits that an object shows without an origin, as in earlier releases: by an end or a field manager."""
-    keys = [key for key in metadata.get("annotations") or () if key.startswith(ACTIVE_UNTIL_PREFIX)]
-    managers = (entry.get("manager", "") for entry in metadata.get("managedFields") or ())
-    uids = [name.removeprefix(PERMIT_MANAGER) for name in managers if name.startswith(PERMIT_MANAGER)]
-    return sorted({*uids, *(key.removeprefix(ACTIVE_UNTIL_PREFIX) for key in keys)})
-
-
-def earlier_permits(metadata: Manifest) -> list[str]:
-    """Those of the unnamed permits whose metadata admission guards."""
-    labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
-    uids = unnamed_permits(metadata) if MANAGED in labels else ()
-    return [uid for uid in uids if f"{ACCOUNT_PREFIX}{uid}" in annotations and f"{ORIGIN_PREFIX}{uid}" not in annotations]
 
 
 def display_title(title: str) -> str:

@@ -39,7 +39,6 @@ from policy.ssa.origin import (
     PERMIT_TITLE,
     Origin,
     display_title,
-    earlier_permits,
     origins,
     protection_in,
     unguarded,
@@ -47,6 +46,7 @@ from policy.ssa.origin import (
 from policy.ssa.payload import KEEP, digest_of, is_mark
 from policy.ssa.retention import Retention, retention_of
 from policy.ssa.writers import Writer, applied_by_parents, clients, writers_of
+from policy.upgrade.annotations import earlier_permits
 
 MANAGER_PREFIX = f"{GROUP}/"
 

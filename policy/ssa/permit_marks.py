@@ -10,12 +10,13 @@ from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, OVERRIDDEN_P
 from apis.values import value_class
 from policy.kube.velero import is_restored_by_velero
 from policy.ssa.entries import predates_object
-from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, earlier_permits, origins
+from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, origins
+from policy.upgrade.annotations import earlier_permits
 
 
 @value_class
 class PermitMarks:
-    """One permit of a target. Earlier releases wrote no origin: then `title` is empty, and `policy.deletion` is unknown."""
+    """One permit of a target. Without an origin, `title` is empty, and `policy.deletion` is unknown."""
 
     uid: str
     user: str  # the user name of its ServiceAccount
@@ -25,7 +26,7 @@ class PermitMarks:
     title: str = ""
     restored: bool = False  # the object is from a backup, so the permit may have ended before `until`
     has_record: bool = False  # of the earlier values of an adopted object (`baseline_values.py`)
-    amended: bool = False  # that record has the form of an earlier release (`released_records.py`)
+    has_field_list: bool = False  # that record lists fields without their earlier values
 
     @property
     def manager(self) -> str:
@@ -48,8 +49,10 @@ def permit_marks(key: Key, metadata: Manifest) -> Iterator[PermitMarks]:
         if origin is None:
             yield PermitMarks(uid, user, until, label == "created", restored=restored)
         else:
-            has_record = origin.amended or f"{OVERRIDDEN_PREFIX}{uid}" in annotations
-            yield PermitMarks(uid, user, until, origin.created, origin.orphan, origin.title, restored, has_record, origin.amended)
+            has_record = origin.has_field_list or f"{OVERRIDDEN_PREFIX}{uid}" in annotations
+            yield PermitMarks(
+                uid, user, until, origin.created, origin.orphan, origin.title, restored, has_record, origin.has_field_list
+            )
 
 
 def _is_restored(metadata: Manifest, manager: str) -> bool:

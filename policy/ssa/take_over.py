@@ -30,7 +30,6 @@ from policy.ssa.writers import (
     REPLICAS,
     TOOLS,
     TRACKING,
-    Role,
     applied_by_parents,
     clients,
     fixed,
@@ -40,6 +39,7 @@ from policy.ssa.writers import (
     role_of,
     without_marks,
 )
+from policy.upgrade.takeovers import Role
 
 HELM_RELEASE = re.compile(r"Helm release (?P<namespace>[a-z0-9-]{1,63})/(?P<name>[a-z0-9.-]{1,63})")
 """The value of the annotation TAKEN_FROM for an object of Helm. Otherwise it has the names of field managers."""
@@ -83,7 +83,7 @@ class TakeOver:
         return not self._has_inherited() and not self._tools()
 
     def completing(self, roles: tuple[Role, ...]) -> Transfer:
-        """The transfer of the fields that release 0.3.0 has left with the clients in these roles."""
+        """The transfer of the fields that an unfinished takeover has left with the clients in these roles."""
         applied = applied_by_parents(self.found)
         is_child = (controller_of(self.found) or {}).get("uid") == self.holder.rpartition("/")[2]
         previous = [entry for entry in self._clients() if role_of(self.found, entry, applied, is_child=is_child) in roles]

@@ -1,6 +1,5 @@
 """Tells the tools that write whole objects from third parties, and lists the fields that no transfer removes."""
 
-from enum import StrEnum
 from typing import NamedTuple
 
 from apis.meta import ACCOUNT_PREFIX, GROUP, MANAGED, Manifest
@@ -21,6 +20,7 @@ from policy.ssa.field_sets import (
     within,
 )
 from policy.ssa.payload import is_mark
+from policy.upgrade.takeovers import Role
 
 WIPED = "before-first-apply"
 """The field manager to which the API server assigns all fields of an object without managedFields, at the next apply."""
@@ -80,14 +80,6 @@ MAX_WRITERS = 4
 MAX_FIELDS = 8
 MAX_PATH = 120
 """The limits for what the index stores about one object."""
-
-
-class Role(StrEnum):
-    """What a managedFields entry reveals about an object that counts as created by a parent."""
-
-    CREATOR = "creator"  # the client had written the object before any parent
-    TOOL = "tool"  # it may have done so
-    OTHER = "other"
 
 
 class Writer(NamedTuple):

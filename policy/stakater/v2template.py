@@ -9,8 +9,8 @@ from apis.reasons import Reason
 from apis.values import value_class
 from policy.kube.conditions import condition
 from policy.stakater.frozen import mode
-from policy.stakater.upgrade import has_empty_explicit, stays_closed
 from policy.stakater.v2status import UNENFORCED, V2Reason
+from policy.upgrade.templates import has_empty_explicit, stays_closed
 
 
 class TemplatePhase(StrEnum):

@@ -36,16 +36,17 @@ from manager.reconcile.storage.inventory import without_inventory
 from manager.transport.client import URGENT
 from policy.kube.timestamps import format_time, parse_time
 from policy.permits import annotation, manager_steps
-from policy.permits.conditions import CLOSING, OLD_DENIAL, with_ready
+from policy.permits.conditions import CLOSING, KEPT_DENIAL, with_ready
 from policy.permits.outcome import is_open, last_entry, overdue_entry, with_findings
 from policy.permits.reasons import TransitionReason
 from policy.permits.remains import needs_search
 from policy.permits.restore import is_copy
-from policy.permits.schedule import Action, Due, due, ending, is_old_denial, phase_of, with_active
+from policy.permits.schedule import Action, Due, due, ending, phase_of, with_active
 from policy.permits.trail import append, end_entry, head
 from policy.permits.transition import Change, Transition
 from policy.permits.waiting import while_waiting
 from policy.tenancy import terminating
+from policy.upgrade.permits import is_kept_denial
 
 MAX_STEPS = 12
 """The maximum number of steps in one reconcile. More steps indicate a bug, and continue in the next reconcile."""
@@ -342,7 +343,7 @@ class _Reconcile:
 
     async def _retain(self, found: Due, now: datetime) -> bool:
         await self._write(
-            with_ready(self.status, now, *OLD_DENIAL) if is_old_denial(self.permit) else manager_steps.retain(self.status, now)
+            with_ready(self.status, now, *KEPT_DENIAL) if is_kept_denial(self.permit) else manager_steps.retain(self.status, now)
         )
         self._requeue_at(found.at)
         return False

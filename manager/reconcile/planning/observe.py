@@ -20,7 +20,6 @@ from manager.reconcile.rendering.desired import Rendering
 from manager.reconcile.rendering.sources import Inputs
 from policy.agenda.batching import is_among
 from policy.plan.decide import Item
-from policy.plan.former_hooks import sparing_hooks
 from policy.plan.messages.denials import rbac_argument
 from policy.plan.ownership.exceptions import with_overrides
 from policy.plan.ownership.peers import Peer, Proof
@@ -34,6 +33,7 @@ from policy.record_index import RecordIndex
 from policy.ssa.ownership import Live, observe
 from policy.ssa.payload import Desired
 from policy.tenancy import terminating
+from policy.upgrade.records import orphaning_hooks
 
 
 async def observe_targets(
@@ -52,7 +52,7 @@ async def observe_targets(
     unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.noted]
     known = partial(is_known, rendering, inputs.intent, plan_ctx.tenancy)
     failures = rendering.failures(inputs.intent, plan_ctx.tenancy)
-    leaving = (sparing_hooks(record, hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
+    leaving = (orphaning_hooks(record, hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
     return staying + await gathered(
         _unrendered_item(plan_ctx, live_reader, parent, narrowed(failures, record), known=known(record), request=request)
         for record in leaving

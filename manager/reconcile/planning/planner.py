@@ -43,13 +43,13 @@ from policy.plan.ownership.restore import await_restore, is_restored, origin_tit
 from policy.plan.producers.departure import departures
 from policy.plan.producers.doubt import may_be_kept_elsewhere, may_change_unit
 from policy.plan.sources.merge_guards import guarded
-from policy.plan.upgrade import closed_namespaces, kept_departures, stalled_at_upgrade, stays_closed
 from policy.plan.writing.apply_condition import uses_now
 from policy.plan.writing.cleaned_up import unless_cleaned_up
 from policy.plan.writing.cordon import cordon, unless_cordoned
 from policy.record_index import RecordIndex, indexed
 from policy.removal.budget import within_budget
 from policy.tenancy import Selection, Tenancy, Unit, select, terminating
+from policy.upgrade.parents import closed_namespaces, kept_departures, stalled_at_upgrade, stays_closed
 
 CONDITION_PERIOD = 60.0
 """Seconds after which a condition that uses `now` is evaluated again."""

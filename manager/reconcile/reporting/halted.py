@@ -12,7 +12,7 @@ from manager.reconcile.storage.inventory import Inventory
 from policy.agenda.requests import HANDLED, gets_answers, handled_token, requested_token
 from policy.kube.conditions import not_ready, unsaved
 from policy.kube.timestamps import format_time
-from policy.plan.upgrade import is_of_first_release
+from policy.upgrade.parents import may_write_summary
 
 log = structlog.get_logger("copyhold")
 
@@ -37,7 +37,7 @@ async def report_halt(ctx: ReconcileContext, parent: Parent, state: ParentState 
         inventory = state.inventory if state is not None else await Inventory.unread(ctx.cluster, parent)
         now = format_time(ctx.clock.now())
         fields = not_ready(inventory.status, reason, message, generation=parent.generation, now=now)
-        if not is_of_first_release(parent):
+        if may_write_summary(parent):
             fields |= summary_field(parent, message)
         if observes:
             fields["observedGeneration"] = parent.generation

@@ -17,9 +17,9 @@ from policy.kube.timestamps import format_time
 from policy.plan.messages.denials import see_rbac
 from policy.plan.messages.failures import some
 from policy.plan.messages.hints import health_hints, missing_source_hints, source_hints
-from policy.plan.upgrade import closed_namespaces, stays_closed
 from policy.rbac.prune_roles import describe_wait
 from policy.removal.access import describe_revocations
+from policy.upgrade.parents import closed_namespaces, stays_closed
 
 
 async def save_status(

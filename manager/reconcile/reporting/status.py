@@ -32,7 +32,6 @@ from policy.plan.messages.failures import (
 )
 from policy.plan.messages.failures import line as line
 from policy.plan.ownership.takeovers import describe_notes
-from policy.plan.upgrade import stalled_at_upgrade
 from policy.record_index import RecordIndex, indexed
 from policy.removal.budget import Pruned
 from policy.removal.confirmations import delays, unmatched_confirmation
@@ -40,6 +39,7 @@ from policy.rollout.messages import halt_remedy, missing_targets, next_step, pos
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.workloads import pod_hint
 from policy.ssa.payload import digest_of
+from policy.upgrade.parents import applied_spec, stalled_at_upgrade
 
 MAX_LISTED_FAILURES = 3
 """How many failures a message lists."""
@@ -107,7 +107,7 @@ def report(status_input: StatusInput) -> Manifest:
 
     applied = status["conditions"][0]["status"] == "True" or _is_applied(status_input.parent)
     earlier = before.get("appliedSpec", "") if status_input.cordoned else ""
-    status["appliedSpec"] = _spec_digest(status_input.parent) if applied else earlier  # earlier releases do not write it
+    status["appliedSpec"] = _spec_digest(status_input.parent) if applied else earlier  # even if empty: see policy.upgrade
     if status_input.parent.traits.has_groups and status_input.parent.traits.in_controller:
         status["stalledAtUpgrade"] = stalled_at_upgrade(status_input.parent)
     if takes_requests(status_input.parent):
@@ -349,10 +349,9 @@ def _cordoned_ready(status_input: StatusInput) -> tuple[str, Reason, str]:
 
 
 def _is_applied(parent: Parent) -> bool:
-    """Whether the parent has been Ready with its present spec. Earlier releases stored no digest."""
-    if "appliedSpec" in parent.status:
-        return bool(parent.status["appliedSpec"] == _spec_digest(parent))
-    return parent.status.get("observedGeneration") == parent.generation and ready_of(parent.status).get("status") == "True"
+    """Whether the parent has been Ready with its present spec."""
+    digest = _spec_digest(parent)
+    return applied_spec(parent, digest) == digest
 
 
 def _spec_digest(parent: Parent) -> str:

@@ -47,10 +47,11 @@ from policy.stakater.generated.changes import (
 )
 from policy.stakater.generated.existing import LiveValues, restore_of
 from policy.stakater.generated.fields import RenderedObject, manifests_of
-from policy.stakater.generated.status import field_warnings, may_have_generated
+from policy.stakater.generated.status import field_warnings
 from policy.stakater.generated.stored import Basis, StoredRendering
-from policy.stakater.upgrade import generations, offline_for
 from policy.tenancy import Unit
+from policy.upgrade.instances import generations, offline_for
+from policy.upgrade.renderings import may_have_generated
 
 CONCURRENT_UNITS = 4
 """The namespaces of one instance that are rendered at once. More would queue before the charts of other instances."""
@@ -153,7 +154,7 @@ class Keeper:
         return basis if isinstance(source, GoSource) else replace(basis, capabilities=await self._capabilities(stored, basis))
 
     async def _capabilities(self, stored: Basis | None, basis: Basis) -> Capabilities | None:
-        """None for a chart that an earlier release has rendered without the cluster, until its next edit."""
+        """None for a chart that was rendered without the cluster (see `offline_for`), until its next edit."""
         edited = is_edited(stored, basis) if stored else not offline_for(self.inputs.parent, self.template)
         earlier = stored.capabilities if stored else None
         if earlier is None and not edited:

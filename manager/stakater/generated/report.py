@@ -7,7 +7,7 @@ from apis.meta import Manifest
 from apis.reasons import Reason
 from manager.reconcile.rendering.rendered import RenderedInstance
 from policy.stakater.generated.status import reported_warnings, stored_field, warning_messages
-from policy.stakater.upgrade import OFFLINE_FOR, offline_for
+from policy.upgrade.instances import OFFLINE_FOR, offline_for
 from policy.withheld import withhold
 
 

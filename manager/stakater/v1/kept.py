@@ -1,4 +1,4 @@
-"""Removes the owner references that releases before 0.5.0 have set on the targets that must outlive their instance."""
+"""Removes the owner references from the targets that must outlive their instance, if it `needs_reference_check`."""
 
 import structlog
 
@@ -13,7 +13,7 @@ from policy.plan.decide import Decision, Owner
 from policy.plan.ownership.kept import is_kept, own_controller
 from policy.ssa.entries import pinned
 from policy.ssa.ownership import without_owner
-from policy.stakater.upgrade import REFERENCES_CHECKED, needs_reference_check
+from policy.upgrade.instances import REFERENCES_CHECKED, needs_reference_check
 
 log = structlog.get_logger("copyhold")
 

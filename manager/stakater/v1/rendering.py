@@ -21,9 +21,9 @@ from manager.stakater.v1.request import Chosen, RenderRequest, ask, choose
 from manager.stakater.v1.sources import SourceObjects
 from manager.stakater.v1.texts import gotemplates, manifests
 from policy.stakater.frozen import may_freeze
-from policy.stakater.upgrade import former_texts, v1_kept_for
 from policy.stakater.v1write_options import stays, write_options
 from policy.tenancy import Unit
+from policy.upgrade.instances import former_texts, v1_kept_for
 
 
 async def render_instances(

@@ -18,7 +18,6 @@ from manager.reconcile.reporting.status import StatusInput, condition, condition
 from manager.stakater.generated.report import rendering_fields, warnings
 from policy.stakater.frozen import frozen_namespaces
 from policy.stakater.hashes import manifests_hash, mapping_hash
-from policy.stakater.upgrade import KEPT_FOR, REFERENCES_CHECKED, needs_reference_check, v1_kept_for
 from policy.stakater.v1status import (
     Entries,
     UnitStatus,
@@ -31,6 +30,7 @@ from policy.stakater.v1status import (
     outcome,
     truncate_entries,
 )
+from policy.upgrade.instances import KEPT_FOR, REFERENCES_CHECKED, needs_reference_check, v1_kept_for
 
 
 def report(standing: StatusInput) -> Manifest:

@@ -21,12 +21,13 @@ from manager.stakater.generated.keeper import keeper_for
 from manager.stakater.library import library
 from manager.stakater.v2.documents import Engines, TemplateData, executing
 from manager.stakater.v2.values import SECRETS, ValueReader
-from policy.stakater.upgrade import stays_closed, v2_kept_for
 from policy.stakater.v2labels import add_labels, check_deletion_policy, write_options
 from policy.stakater.v2lineage import Ancestry
 from policy.stakater.v2parameters import check, fallback, resolve
 from policy.stakater.v2targets import check_output, check_target
 from policy.tenancy import Unit, labels_of
+from policy.upgrade.instances import v2_kept_for
+from policy.upgrade.templates import stays_closed
 from policy.withheld import withhold
 
 

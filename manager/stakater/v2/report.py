@@ -12,8 +12,8 @@ from manager.reconcile.state import ParentState
 from manager.stakater.generated.report import rendering_fields, warnings
 from manager.stakater.v2.outputs import OutputValues
 from policy.stakater.outputs import text
-from policy.stakater.upgrade import KEPT_FOR, OLD_LISTS, v2_kept_for
 from policy.stakater.v2status import Stage, Summary, build_conditions, phase_of, rendered_resources, skipped_hooks
+from policy.upgrade.instances import KEPT_FOR, OLD_LISTS, v2_kept_for
 
 
 def build_status(

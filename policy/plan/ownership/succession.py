@@ -5,6 +5,7 @@ from datetime import datetime
 from apis.kind import Parent
 from apis.meta import Manifest, text_at
 from policy.kube.timestamps import parse_time
+from policy.upgrade.follow_ups import are_linked_by_name
 
 
 def grants_access(permit: Parent, now: datetime) -> bool:
@@ -46,16 +47,7 @@ def in_one_chain(permit: Parent, other: Parent) -> bool:
     """Whether two permits are a permit and its follow-up, or follow-ups of the same first permit."""
     if permit.namespace != other.namespace:
         return False
-    return first_uid(permit) == first_uid(other) or _is_earlier_follow_up(permit, other) or _is_earlier_follow_up(other, permit)
-
-
-def _is_earlier_follow_up(permit: Parent, other: Parent) -> bool:
-    """Release 0.5.0 stored no `firstUid`. Its follow-up names the extended permit, and starts at the end of that permit."""
-    name, start = (text_at(permit.status, "request", field) for field in ("extends", "startTime"))
-    if not name or text_at(permit.status, "request", "firstUid"):
-        return False
-    is_sibling = (name, start) == tuple(text_at(other.status, "request", field) for field in ("extends", "startTime"))
-    return is_sibling or (name, start) == (other.name, text_at(other.status, "active", "until"))
+    return first_uid(permit) == first_uid(other) or are_linked_by_name(permit, other)
 
 
 def keeps_data(other: Parent, permit: Parent, now: datetime) -> bool:

@@ -11,29 +11,20 @@ from policy.plan.decision import Item
 from policy.plan.messages.failures import some
 from policy.ssa.ownership import Live
 from policy.ssa.take_over import HELM_RELEASE
-from policy.ssa.writers import HELM, Role, Writer
-
-
-def may_be_taken(item: Item) -> bool:
-    """Whether the policy allowed a takeover, and the record does not rule one out. Release 0.3.0 did not record takeovers."""
-    record = item.record
-    return record is not None and record.policy.creation is Creation.TAKE_OVER and not record.original
-
-
-def previous_roles(item: Item) -> tuple[Role, ...]:
-    """The roles that count as the previous writer of an object without the annotation TAKEN_FROM."""
-    return (Role.CREATOR, Role.TOOL) if may_be_taken(item) else (Role.CREATOR,)
+from policy.ssa.writers import HELM, Writer
+from policy.upgrade.takeovers import may_be_taken, unfinished_roles
 
 
 def unfinished(item: Item, live: Live) -> list[Writer]:
-    """The previous writers from which release 0.3.0 has taken only the applied fields."""
-    return [] if live.taken_from else [writer for writer in live.writers if writer.role in previous_roles(item)]
+    """The previous writers from which a takeover has inherited only the applied fields."""
+    roles = unfinished_roles(item.record, live.taken_from)
+    return [writer for writer in live.writers if writer.role in roles]
 
 
 def was_taken(item: Item) -> bool:
     """Whether the object existed before Copyhold, or may have."""
     live = item.live
-    return live is not None and bool(live.taken_from or may_be_taken(item) or unfinished(item, live))
+    return live is not None and bool(live.taken_from or may_be_taken(item.record) or unfinished(item, live))
 
 
 def has_older_values(key: Key, live: Live) -> bool:
@@ -66,7 +57,7 @@ def _notes(item: Item, live: Live) -> Iterator[str]:
             yield f"field manager {writer.name!r} has leftover fields from before the takeover ({fields}): {remedy}"
 
     others = [writer for writer in live.writers if writer.content and writer not in previous]
-    if others and (live.taken_from or previous or may_be_taken(item)):
+    if others and (live.taken_from or previous or may_be_taken(item.record)):
         content = ", ".join(f"{writer.name!r} ({writer.content})" for writer in others)
         yield f"content stays with field manager {content}: if it is unwanted, set policy.protection: Fields and remove it"
 

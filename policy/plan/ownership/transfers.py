@@ -9,7 +9,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.ownership.precedence import locks, overridden
-from policy.plan.ownership.takeovers import previous_roles, takeover_note, unfinished
+from policy.plan.ownership.takeovers import takeover_note, unfinished
 from policy.ssa.entries import entries_of, own_entry
 from policy.ssa.field_sets import Fields, fields_of
 from policy.ssa.hand_over import from_parents
@@ -20,6 +20,7 @@ from policy.ssa.predecessor import from_replication
 from policy.ssa.take_over import TakeOver
 from policy.ssa.transfer import Transfer, inherited, rendered
 from policy.ssa.writers import applied_by_parents, writers_of
+from policy.upgrade.takeovers import unfinished_roles
 
 
 def may_inherit(decision: Decision, owner: Owner) -> bool:
@@ -66,7 +67,7 @@ def _succeeds_replication(decision: Decision, owner: Owner) -> bool:
 
 
 def _completes(decision: Decision, owner: Owner) -> bool:
-    """Whether this is the first edit of a target that release 0.3.0 has taken over. A repair or a restore is no edit."""
+    """Whether this is the first edit of a target whose takeover is unfinished. A repair or a restore is no edit."""
     item = decision.item
     if item.live is None or item.record is None or item.desired is None or not item.live.writers:
         return False
@@ -110,8 +111,8 @@ def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Field
     take_over = TakeOver(found, item.desired, owner.manager)
     if decision.reason == Reason.TAKE_OVER:
         yield take_over.back(unowned) if item.is_own_orphan else take_over.first(unowned, author=_local_author(item))
-    elif _completes(decision, owner):
-        yield take_over.completing(previous_roles(item))
+    elif item.live is not None and _completes(decision, owner):
+        yield take_over.completing(unfinished_roles(item.record, item.live.taken_from))
     elif _repeats(decision):
         yield take_over.repeating()
 

@@ -46,7 +46,7 @@ def metadata_differs(item: Item, desired: Desired, mine: Holding, owner: Owner) 
 
 
 def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:
-    """Whether the origin annotation is missing, as on targets of release 0.1.0, or states another `policy.protection`.
+    """Whether the origin annotation is missing, or states another `policy.protection`.
 
     A permit's policy never changes, and an upgrade does not rewrite the targets of an Active permit. The orphan annotation of a
     library's owner counts as part of the origin.
@@ -56,7 +56,7 @@ def _origin_differs(mine: Holding, desired: Desired, owner: Owner) -> bool:
 
 
 def _retains_keys(mine: Holding, desired: Desired) -> bool:
-    """Whether a ConfigMap or Secret still has keys that are no longer rendered. Release 0.1.0 kept them for v1 instances."""
+    """Whether a ConfigMap or Secret still has keys that are no longer rendered."""
     options = desired.write_options
     return options.retain and options.repair and has_dropped_keys(desired.manifest, mine.data_keys)
 

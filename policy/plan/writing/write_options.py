@@ -194,7 +194,7 @@ def _retained(decision: Decision, applied: Manifest, manifest: Manifest) -> Mani
 
 
 def _with_kept_values(decision: Decision, desired: Desired, found: Manifest, fields: Manifest) -> Desired:
-    """Add the values that release 0.1.0 had left in the target, if only the upgrade or a repair would remove them."""
+    """With `kept_values`, add the values that are left in the target, if only the upgrade or a repair would remove them."""
     kept = desired.write_options.kept_values
     record = decision.item.record
     if kept is None or record is None or not desired.write_options.retain:

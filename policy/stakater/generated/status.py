@@ -9,9 +9,7 @@ from policy.ssa.masking import is_secret
 from policy.ssa.paths import FieldPath
 from policy.stakater.generated.changes import KeptFields
 from policy.stakater.generated.fields import GeneratedField, Objects
-
-STORED = "renderingStored"
-"""The status field that tells whether a rendering was ever stored. Releases before 0.4.0 did not write it."""
+from policy.upgrade.renderings import STORED
 
 MAX_NAMED = 5
 """The number of fields that a warning names."""
@@ -35,14 +33,6 @@ _MESSAGES = {
         " If this condition stays, check the repository and its credentials"
     ),
 }
-
-
-def may_have_generated(parent: Parent) -> bool:
-    """Whether the applied objects may have generated values, although no rendering is stored for them.
-
-    If not, the template had fixed values until now, and a placeholder such as `changeme` must not become the password.
-    """
-    return parent.status.get(STORED) is not False
 
 
 def stored_field(parent: Parent, stored: list[bool]) -> Manifest:

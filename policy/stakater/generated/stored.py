@@ -12,8 +12,8 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.values import value_class
 from policy.kube.capabilities import Capabilities, ServedKind
-from policy.kube.contents import CRD
 from policy.stakater.generated.fields import GeneratedField, Objects, RenderedObject
+from policy.upgrade.renderings import current_rendering
 
 MAX_BYTES = 1_000_000
 """The size of an encoded rendering that still fits into a Secret."""
@@ -70,7 +70,7 @@ def _as_list(value: Any) -> list[Any]:
 def decode(data: bytes) -> StoredRendering:
     """The inverse of `encode`. Raises ValueError."""
     try:
-        stored = orjson.loads(zlib.decompress(data))
+        stored = current_rendering(orjson.loads(zlib.decompress(data)))
         basis = stored["basis"]
         return StoredRendering(
             basis=Basis(**basis | {"capabilities": _capabilities(basis["capabilities"])}),
@@ -79,8 +79,8 @@ def decode(data: bytes) -> StoredRendering:
             restores=stored["restores"],
             previous_inputs=stored["previous_inputs"],
             previous_objects=tuple(map(_object, stored["previous_objects"])),
-            chart=stored.get("chart", ""),
-            archive=stored.get("archive", ""),
+            chart=stored["chart"],
+            archive=stored["archive"],
         )
     except (zlib.error, KeyError, TypeError) as error:
         raise ValueError("not a stored rendering") from error
@@ -95,5 +95,4 @@ def _object(stored: dict[str, Any]) -> RenderedObject:
         GeneratedField(tuple(path), derived, volatile, tuple(words), doubtful)
         for path, derived, volatile, words, doubtful in stored["fields"]
     )
-    crd_file = stored.get("crd_file", stored["manifest"].get("kind") == CRD[1])  # release 0.4.0 did not store it
-    return RenderedObject(stored["manifest"], stored["source"], fields, stored.get("once", False), crd_file)
+    return RenderedObject(stored["manifest"], stored["source"], fields, stored["once"], stored["crd_file"])

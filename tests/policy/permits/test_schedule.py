@@ -11,8 +11,9 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.kube.timestamps import LATEST, format_time, parse_time
 from policy.permits.lifecycle import expire, fail
-from policy.permits.schedule import Action, Due, due, ending, is_old_denial, kept_until, seconds_left, standby_delay
+from policy.permits.schedule import Action, Due, due, ending, kept_until, seconds_left, standby_delay
 from policy.permits.snapshot import Snapshot
+from policy.upgrade.permits import is_kept_denial
 from tests.policy.permits.build import MADE, NOW, TOM, active, approved, at, begun, in_phase, permit, requested, rules, snapshot
 
 SECOND = timedelta(seconds=1)
@@ -232,7 +233,7 @@ def denial(message: str = "request was denied by sue", **status: Any) -> Manifes
     ],
 )
 def test_a_denial_of_the_first_release_is_recognised_by_its_message_and_its_signature(found: Manifest, old: bool) -> None:
-    assert is_old_denial(found) is old
+    assert is_kept_denial(found) is old
 
 
 def test_a_denial_of_the_first_release_is_kept_without_targets_until_a_user_deletes_it() -> None:

@@ -11,7 +11,8 @@ from policy.ssa.fields import steps
 from policy.ssa.ownership import entry_of
 from policy.ssa.take_over import TakeOver
 from policy.ssa.transfer import inherited, transfer_patch
-from policy.ssa.writers import Role, role_of, writers_of
+from policy.ssa.writers import role_of, writers_of
+from policy.upgrade.takeovers import Role
 from tests.support.api import ref
 from tests.support.build import MANAGER, applied, entry, want
 

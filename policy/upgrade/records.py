@@ -6,7 +6,7 @@ from apis.meta import Ref
 from apis.record import Record
 
 
-def sparing_hooks(record: Record, hooks: Iterable[Ref]) -> Record:
+def orphaning_hooks(record: Record, hooks: Iterable[Ref]) -> Record:
     """The record of a target that is no longer applied, with the deletion policy Orphan if the chart has it as a hook."""
     key = record.key
     named = any(

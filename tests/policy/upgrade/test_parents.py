@@ -5,8 +5,8 @@ import pytest
 from apis.kind import Parent
 from apis.reasons import Reason
 from manager.controller.cache import Cache
-from policy.plan.upgrade import kept_departures
 from policy.tenancy import Tenancy
+from policy.upgrade.parents import kept_departures
 from tests.support.build import OTHER, parent, record, want
 from tests.support.stage import config_map, group
 

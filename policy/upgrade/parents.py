@@ -13,6 +13,7 @@ from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import Record
 from apis.seen import KeptGeneration
+from policy.kube.conditions import ready_of
 from policy.kube.contents import has_data
 from policy.tenancy import SYSTEM_PREFIX, Tenancy, exact_names, is_outside
 
@@ -30,7 +31,7 @@ def has_condition(parent: Parent, type_: str) -> bool:
     return any((condition["type"], condition.get("observedGeneration")) == (type_, parent.generation) for condition in conditions)
 
 
-def is_of_first_release(parent: Parent) -> bool:
+def _is_of_first_release(parent: Parent) -> bool:
     """Whether release 0.1.0 was the last to reconcile this spec of a TenantResource or GlobalTenantResource."""
     return _is_of_earlier_release(parent) and "summary" not in parent.status
 
@@ -38,6 +39,20 @@ def is_of_first_release(parent: Parent) -> bool:
 def _is_of_earlier_release(parent: Parent) -> bool:
     resource = parent.traits.has_groups and parent.traits.in_controller
     return resource and is_unedited(parent) and "appliedSpec" not in parent.status
+
+
+def may_write_summary(parent: Parent) -> bool:
+    """Whether a halted reconcile may write `summary`. Its absence must show release 0.1.0 until a reconcile has completed."""
+    return not _is_of_first_release(parent)
+
+
+def applied_spec(parent: Parent, current: str) -> str:
+    """`status.appliedSpec`. If a release did not store it, it is the `current` digest for a parent that is Ready and unedited."""
+    if "appliedSpec" in parent.status:
+        stored: str = parent.status["appliedSpec"]
+        return stored
+    was_ready = ready_of(parent.status).get("status") == "True"
+    return current if was_ready and is_unedited(parent) else ""
 
 
 def stalled_at_upgrade(parent: Parent) -> bool:
@@ -58,11 +73,11 @@ def kept_departures(
     While a parent was blocked, 0.1.0 pruned nothing, and 0.2.0 pruned only the targets of a TenantResource outside its Tenant.
     """
     upgraded = _is_of_earlier_release(parent)
-    from_first_release = is_of_first_release(parent)
+    from_first_release = _is_of_first_release(parent)
     generation = KeptGeneration.of(parent.generation)
     tenancy_is_known = not (world.unknown or world.unclear)
 
-    def was_spared(record: Record) -> bool:
+    def was_left_unpruned(record: Record) -> bool:
         if record.reason == Reason.PRUNE_BLOCKED:
             return False
         return from_first_release or not is_outside(intent, world, record.ref.namespace)
@@ -70,7 +85,7 @@ def kept_departures(
     found: dict[Key, Record] = {}
     for key, record in records.items():
         was_kept = record.seen == generation
-        may_stay = was_kept or (upgraded and was_spared(record))
+        may_stay = was_kept or (upgraded and was_left_unpruned(record))
         if may_stay and has_left(record):
             found[key] = replace(record, ok=True, reason=Reason.KEPT_SINCE_UPGRADE, message=LEFT, seen=generation)
         elif may_stay and not tenancy_is_known and has_data(record):
@@ -85,7 +100,7 @@ def kept_departures(
 
 def stays_closed(parent: Parent) -> bool:
     """Whether a GlobalTenantResource still skips the `kube-*` namespaces that it names, as release 0.1.0 did."""
-    return not parent.kind.namespaced and (is_of_first_release(parent) or has_condition(parent, Reason.CLOSED_SINCE_UPGRADE))
+    return not parent.kind.namespaced and (_is_of_first_release(parent) or has_condition(parent, Reason.CLOSED_SINCE_UPGRADE))
 
 
 def closed_namespaces(intent: Intent, served: Container[str]) -> set[str]:

@@ -1,4 +1,4 @@
-"""Keeps the meaning that an earlier release gave to a stored Template or instance, until a user edits it.
+"""Keeps the meaning that an earlier release gave to a stored instance, until a user edits it or its Template.
 
 The first reconcile after the upgrade recognises the old status, and stores its finding for the current generations.
 """
@@ -10,10 +10,8 @@ import orjson
 from apis.intent import Family
 from apis.kind import Parent
 from apis.meta import Manifest
-from apis.reasons import Reason
-from apis.stakater.v2template import KIND as TEMPLATE
-from policy.plan.upgrade import has_condition, is_unedited
 from policy.substitution import EXPRESSION, is_null
+from policy.upgrade.parents import has_condition, is_unedited
 
 KEPT_FOR = "keptFor"
 """The status field with the generations of the Template and the instance at the upgrade."""
@@ -28,18 +26,6 @@ OLD_LISTS = (
     "parameters that list objects have the values of release 0.1.0, in which jsonPath .items is a list inside a list:"
     " the next edit of the Template or the instance ends that, so remove workarounds such as `index .parameters.x 0` with it"
 )
-
-
-def has_empty_explicit(template: Manifest) -> bool:
-    """Whether `targetNamespaces.explicit` of a v2 Template is empty. Release 0.1.0 stored that in place of a `deny` list."""
-    return ((template.get("spec") or {}).get("targetNamespaces") or {}).get("explicit") == {}
-
-
-def stays_closed(template: Manifest) -> bool:
-    """Whether an empty `explicit` still allows no namespace. Release 0.1.0 wrote no condition ParametersValid."""
-    stored = Parent(TEMPLATE, template)
-    first = has_condition(stored, "Valid") and not has_condition(stored, "ParametersValid")
-    return has_empty_explicit(template) and (first or has_condition(stored, Reason.CLOSED_SINCE_UPGRADE))
 
 
 def needs_reference_check(parent: Parent) -> bool:

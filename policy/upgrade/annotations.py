@@ -1,0 +1,106 @@
+"""Reads the annotations that earlier releases wrote on targets, and accounts for those that they did not write.
+
+Releases 0.4.0 and 0.5.0 listed the fields that end with a permit in two annotations:
+
+    added-fields.copyhold.dev/<uid>: {"v1":[["data"],["data","debug"]]}
+    shared-fields.copyhold.dev/<uid>: [["f:data"], ["f:data", "f:owner"]]
+"""
+
+from collections.abc import Collection, Iterator
+from typing import NamedTuple
+
+import orjson
+
+from apis.meta import (
+    ACCOUNT_PREFIX,
+    ACTIVE_UNTIL_PREFIX,
+    ADDED_PREFIX,
+    MANAGED,
+    ORIGIN_PREFIX,
+    PARENT_PREFIX,
+    PROTECTED,
+    SHARED_PREFIX,
+    TARGET_PREFIX,
+    Manifest,
+    text_at,
+)
+
+_Fields = frozenset[tuple[str, ...]]
+
+_PERMIT_MANAGER = "copyhold.dev/resourcepermit/"
+"""The prefix of a permit's field manager, as the releases without an origin wrote it."""
+
+
+class UntitledOrigin(NamedTuple):
+    """The part of an origin that the other labels and annotations of a protected target show."""
+
+    parent: str  # the UID
+    target: str  # `<Kind>.<group>/<name>`
+    created: bool
+    user: str  # the user name of the parent's ServiceAccount
+
+
+def untitled_origins(metadata: Manifest) -> Iterator[UntitledOrigin]:
+    """The parents of a protected target of release 0.1.0, which wrote no origin annotation."""
+    labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
+    if PROTECTED not in labels:
+        return
+    for key, target in annotations.items():
+        uid = key.removeprefix(TARGET_PREFIX)
+        if key.startswith(TARGET_PREFIX) and f"{ORIGIN_PREFIX}{uid}" not in annotations:
+            created = labels.get(f"{PARENT_PREFIX}{uid}") == "created"
+            yield UntitledOrigin(uid, target, created, annotations.get(f"{ACCOUNT_PREFIX}{uid}", ""))
+
+
+def unnamed_permits(metadata: Manifest) -> list[str]:
+    """The UIDs of the permits that an object shows without an origin, as in earlier releases: by an end or a field manager."""
+    keys = [key for key in metadata.get("annotations") or () if key.startswith(ACTIVE_UNTIL_PREFIX)]
+    managers = (entry.get("manager", "") for entry in metadata.get("managedFields") or ())
+    uids = [name.removeprefix(_PERMIT_MANAGER) for name in managers if name.startswith(_PERMIT_MANAGER)]
+    return sorted({*uids, *(key.removeprefix(ACTIVE_UNTIL_PREFIX) for key in keys)})
+
+
+def earlier_permits(metadata: Manifest) -> list[str]:
+    """Those of the unnamed permits whose metadata admission guards."""
+    labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
+    uids = unnamed_permits(metadata) if MANAGED in labels else ()
+    return [uid for uid in uids if f"{ACCOUNT_PREFIX}{uid}" in annotations and f"{ORIGIN_PREFIX}{uid}" not in annotations]
+
+
+def may_omit_lineage(stated: str, inherited: Collection[str]) -> bool:
+    """The targets of releases before 0.4.0 have no lineage. They get it with their next change, or when a source has one."""
+    return not stated and not inherited
+
+
+def has_field_list(word: str) -> bool:
+    """Whether this word of a permit's origin confirms its list of added fields.
+
+    Releases 0.4.0 and 0.5.0 wrote `amended` in place of `adopted`. Without that word, a user may have written the list before
+    admission guarded it.
+    """
+    return word == "amended"
+
+
+def with_listed_fields(found: Manifest, uid: str, recorded: _Fields, applied: _Fields) -> _Fields:
+    """The fields that end with a permit. Today's record has the `recorded` fields, and the permit owns the `applied` ones."""
+    shared = _shared_fields(found, uid)
+    if shared is not None and applied:
+        return applied - shared
+    return recorded | (listed_fields(found, uid) or frozenset())
+
+
+def listed_fields(found: Manifest, uid: str) -> _Fields | None:
+    """The fields that a permit has added or replaced. None if they are not known for this API version."""
+    try:
+        paths = orjson.loads(text_at(found, "metadata", "annotations", f"{ADDED_PREFIX}{uid}"))[found["apiVersion"]]
+        return frozenset(tuple(f"f:{key}" for key in path) for path in paths)
+    except (ValueError, KeyError, TypeError):
+        return None
+
+
+def _shared_fields(found: Manifest, uid: str) -> _Fields | None:
+    """The fields that clients had with the permit's value. Release 0.5.0 listed them on protected objects."""
+    try:
+        return frozenset(map(tuple, orjson.loads(text_at(found, "metadata", "annotations", f"{SHARED_PREFIX}{uid}"))))
+    except (ValueError, TypeError):
+        return None

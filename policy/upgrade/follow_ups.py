@@ -1,0 +1,18 @@
+"""Links the follow-up permits of release 0.5.0, which stored no `firstUid`."""
+
+from apis.kind import Parent
+from apis.meta import text_at
+
+
+def are_linked_by_name(permit: Parent, other: Parent) -> bool:
+    """Whether two permits of one namespace are in one chain, although they have no common `firstUid`."""
+    return _follows(permit, other) or _follows(other, permit)
+
+
+def _follows(permit: Parent, other: Parent) -> bool:
+    """Such a follow-up names the extended permit, and starts at the end of that permit."""
+    name, start = (text_at(permit.status, "request", field) for field in ("extends", "startTime"))
+    if not name or text_at(permit.status, "request", "firstUid"):
+        return False
+    is_sibling = (name, start) == tuple(text_at(other.status, "request", field) for field in ("extends", "startTime"))
+    return is_sibling or (name, start) == (other.name, text_at(other.status, "active", "until"))

@@ -1,0 +1,60 @@
+"""Only `policy/upgrade` knows what earlier releases have stored. Do not add to the exceptions: convert the data there."""
+
+import re
+
+from tests.compatibility.recordings import HERE, ROOT
+
+EXCEPTIONS = {
+    # Texts that users read.
+    "apis/copyhold/status.py": "the description of a CRD field",
+    "apis/stakater/status.py": "the descriptions of CRD fields",
+    "apis/stakater/v2status.py": "the descriptions of CRD fields",
+    "apis/reasons.py": "the meanings of two reasons",
+    "manager/reconcile/reporting/report.py": "a message",
+    "policy/permits/conditions.py": "a message",
+    "policy/removal/leftovers.py": "a message",
+    "policy/stakater/v2template.py": "two messages",
+    # Released Python names, which are not stored data.
+    "apis/deprecated.py": "the import hook",
+    "apis/deprecated.txt": "the table of names",
+    "manager/deprecated.py": "the adapters",
+    "manager/reconcile/actions/outcome.py": "a released parameter",
+    # Limits on what is written today, because an earlier release may run beside this one or after it.
+    "apis/copyhold/permitstatus.py": "where a new field is allowed",
+    "apis/copyhold/policy.py": "a default that stays out of the CRD",
+    "manager/admission/trust.py": "an old replica removes the certificate",
+    "policy/agenda/requests.py": "an old replica removes the field",
+    "policy/inventory.py": "where a new field is allowed",
+    "policy/permits/widening.py": "the entry must verify",
+    "policy/stakater/generated/stored.py": "where a new field is allowed",
+    # Rules for all data, for which old data is one reason.
+    "manager/permits/controller/reconciler.py": "no interrupted activation proves an empty inventory",
+    "manager/reconcile/rendering/jobs.py": "a recorded copy of a Helm release stays",
+    "manager/reconcile/rollouts/waves.py": "every halt gets its details",
+    "manager/web/preview.py": "the console shows no digest",
+    "policy/permits/notification.py": "the fields of a summary are optional",
+    "policy/permits/outcome.py": "a finished permit is not announced again; the entries must verify",
+    "policy/plan/groups.py": "a copy is matched by its name",
+    "policy/plan/ownership/precedence.py": "nothing refuses a revocation",
+    "policy/plan/ownership/succession.py": "shared data outlives a permit",
+    "policy/ssa/baseline_values.py": "a malformed record counts as empty",
+    # Code for an old form that is outside the package.
+    "apis/meta.py": "the keys of two old annotations, which admission guards",
+    "manager/admission/protection.py": "CEL, which the API server runs on unconverted objects",
+    "manager/permits/snapshot/secrets.py": "digests without a key are signed, so they cannot be converted",
+    "policy/ssa/masking.py": "computes these digests",
+    "policy/apply/copy_parent.py": "the former default ServiceAccount of `copy`",
+    "policy/plan/ownership/provenance.py": "a permit's pending record replaces a missing origin",
+    "policy/rbac/root_binding.py": "the former layouts of generated roles",
+    "policy/rollout/history.py": "the cause of a change is unknown without `declared`",
+    "policy/ssa/writers.py": "`role_of` needs the field sets of `policy.ssa`, which is a higher layer",
+}
+
+
+def test_only_the_listed_files_name_a_release() -> None:
+    versions = [re.escape(folder.name) for folder in (HERE / "releases").iterdir()]
+    release = re.compile(rf"\b({'|'.join(versions)})\b|\b(earlier|older) release", re.IGNORECASE)
+    patterns = [f"{package}/**/*.{suffix}" for package in ("apis", "policy", "manager") for suffix in ("py", "txt")]
+    files = [file for pattern in patterns for file in ROOT.glob(pattern) if file.parent != ROOT / "policy/upgrade"]
+    naming = {file.relative_to(ROOT).as_posix() for file in files if release.search(file.read_text())}
+    assert naming == EXCEPTIONS.keys()
