@@ -120,7 +120,7 @@ chart: ## Copy deploy/crds, deploy/manager and deploy/families into the Helm cha
 	cp -R deploy/crds deploy/manager deploy/families deploy/chart/files/
 	rm deploy/chart/files/manager/namespace.yaml
 	find deploy/chart/files -name kustomization.yaml -delete
-	cp deploy/manager/roles-users.yaml manager/examples/
+	cp deploy/manager/roles-users.yaml manager/client/examples/
 
 docs: $(READY) ## Generate the reference pages in docs/reference
 	$(BIN)/python -c 'from pathlib import Path; from apis.reference import pages; \

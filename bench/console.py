@@ -12,9 +12,9 @@ from bench.report import Say
 from bench.scale import SAMPLES
 from bench.shapes import Shape, until_ready
 from bench.stand import PARENTS, Stand
+from manager.client.web.server import serving
+from manager.client.web.viewer import Viewer
 from manager.reconcile.storage.inventory import Inventory
-from manager.web.server import serving
-from manager.web.viewer import Viewer
 from tests.support.console import root_of
 from tests.support.controller import endpoint
 

@@ -18,7 +18,7 @@ import httpx
 from apis.meta import Manifest
 from bench.report import Say
 from bench.stand import cpu_seconds, resident
-from manager.web.viewer import IDLE_SECONDS
+from manager.client.web.viewer import IDLE_SECONDS
 from tests.oidcprovider.assets import find as find_provider
 from tests.oidcprovider.site import PREFIX, REVIEWERS, Site, site
 from tests.realserver.assets import find as find_control_plane

@@ -51,8 +51,8 @@ class _Server:
 
     async def _start(self) -> Cluster:
         from manager.app.connect import endpoint
+        from manager.client.install.installer import install
         from manager.embedded.cluster import Embedded
-        from manager.install.installer import install
         from manager.kube.client import ApiCluster
         from manager.transport.client import Client
 

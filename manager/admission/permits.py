@@ -33,7 +33,7 @@ from apis.copyhold.permitstatus import ActorType, Phase
 from apis.kind import Kind
 from apis.meta import FINALIZER, GROUP, PARENT_EXTRA
 from manager.admission.policies import MAY_DELETE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
-from policy.permits.schedule import UNDECIDED
+from policy.permits.phases.schedule import UNDECIDED
 
 PLURAL = "resourcepermits"
 

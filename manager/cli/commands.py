@@ -277,7 +277,7 @@ def test(
     from manager.admission.serve import serving
     from manager.app.local_webhook import LOOPBACK
     from manager.cli.test import read_all, run_examples
-    from manager.examples.runner import RunOptions
+    from manager.client.examples.runner import RunOptions
     from manager.telemetry.log import configure
     from policy.account import by_family
 

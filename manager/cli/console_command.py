@@ -124,8 +124,8 @@ async def _serve_local(options: dict[str, Any]) -> None:
 
     from manager.cli.common import load_endpoint, say
     from manager.cli.controller_settings import find_controllers
-    from manager.web.server import serving
-    from manager.web.viewer import Viewer
+    from manager.client.web.server import serving
+    from manager.client.web.viewer import Viewer
 
     endpoint = await load_endpoint(options["kubeconfig"], options["context"], allow_as=True)
     viewer = Viewer(endpoint, options["namespaces"], options["keys_namespace"])
@@ -144,11 +144,11 @@ async def _serve_shared(options: dict[str, Any]) -> None:
     import structlog
 
     from apis.problems import Unavailable
+    from manager.client.web.oidc import OidcClient
+    from manager.client.web.server import listen, serving_shared
+    from manager.client.web.sessions import Sessions
+    from manager.client.web.sign_in import CALLBACK, SignIn
     from manager.kube.config import load_server
-    from manager.web.oidc import OidcClient
-    from manager.web.server import listen, serving_shared
-    from manager.web.sessions import Sessions
-    from manager.web.sign_in import CALLBACK, SignIn
 
     client = OidcClient(
         issuer=options["oidc_issuer"],

@@ -15,8 +15,8 @@ from manager.cli.plan_sources import PlanSources, looking, source_options
 if TYPE_CHECKING:
     from apis.meta import Manifest
     from apis.record import Record
-    from manager.inspect.explain import Explanation, ParentClaim
-    from manager.inspect.planner import Planner
+    from manager.client.inspect.explain import Explanation, ParentClaim
+    from manager.client.inspect.planner import Planner
 
 SHOWN = 5
 """The maximum number of fields that are listed for one parameter."""
@@ -58,8 +58,8 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
       1  an error, or the object or the field does not exist and is not rendered
       2  wrong usage
     """
+    from manager.client.inspect.explain import explain as ask
     from manager.common.yaml_writer import compact_yaml
-    from manager.inspect.explain import explain as ask
 
     sources = PlanSources(files_namespace=place, **given)
 
@@ -83,7 +83,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
 
 
 async def _warn_of_outage(planner: Planner) -> None:
-    from manager.overview.controller_health import Health, read_health
+    from manager.client.overview.controller_health import Health, read_health
 
     controller = await read_health(planner.reader, planner.now)
     if controller.health is Health.DOWN and controller.version:  # otherwise a note says that its settings are unknown
@@ -125,7 +125,7 @@ def lines(found: Explanation) -> Iterator[str]:
 
 def _claim_lines(claim: ParentClaim, field: bool) -> Iterator[str]:
     from apis.record import SHARED
-    from manager.inspect.influence import Effect
+    from manager.client.inspect.influence import Effect
 
     record = claim.record
     words = [claim.mark or ("would create it" if claim.sources and record is None else "not managed")]

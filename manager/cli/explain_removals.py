@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from apis.meta import Manifest
 from apis.problems import Problem
 from manager.cli.plan_output.targets import when
-from manager.inspect.removals import Removal
+from manager.client.inspect.removals import Removal
 from policy.plan.decide import Verb
 
 RESULTS = {

@@ -125,7 +125,7 @@ def _warn(message: str) -> None:
 
 
 async def _convert(options: _Options, renderer: Renderer) -> int:
-    from manager.capsule.documents import import_all
+    from manager.client.capsule.documents import import_all
     from manager.common.yaml_writer import to_yaml
 
     found, served = await _read(options)
@@ -143,11 +143,11 @@ async def _convert(options: _Options, renderer: Renderer) -> int:
 
 async def _read(options: _Options) -> tuple[Sequence[Found], Sequence[Resource]]:
     """The objects to convert, and the known kinds if RBAC objects are to be printed."""
-    from manager.capsule import replications
+    from manager.client.capsule import replications
+    from manager.client.inspect.inputs import check_served
     from manager.dryrun.builtin_kinds import well_known
     from manager.dryrun.folder import declared_kinds, is_crd
     from manager.dryrun.manifests import Found, read
-    from manager.inspect.inputs import check_served
 
     rbac = options.rbac or options.rbac_only
     if options.paths:
@@ -166,10 +166,10 @@ async def _read(options: _Options) -> tuple[Sequence[Found], Sequence[Resource]]
 
 async def _hand_over(options: _Options, renderer: Renderer) -> int:
     from apis.kind import Parent
-    from manager.capsule.hand_over import HandOver
-    from manager.capsule.replications import named
+    from manager.client.capsule.hand_over import HandOver
+    from manager.client.capsule.replications import named
+    from manager.client.inspect.inputs import copyhold_objects
     from manager.dryrun.manifests import read
-    from manager.inspect.inputs import copyhold_objects
 
     names = [named(name, options.namespace) for name in options.names]
     edited = [Parent(kind, item.manifest) for item, kind in copyhold_objects(read(options.paths))]

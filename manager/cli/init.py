@@ -5,7 +5,7 @@ from pathlib import Path
 import click
 
 from manager.cli.common import failing_plainly, plain
-from manager.examples import catalog
+from manager.client.examples import catalog
 
 
 def _complete(_context: click.Context, _param: click.Parameter, start: str) -> list[str]:

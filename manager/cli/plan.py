@@ -25,7 +25,7 @@ from manager.cli.common import (
 from manager.cli.plan_sources import PlanSources, files_namespace_option, looking, source_options, validate_option
 
 if TYPE_CHECKING:
-    from manager.inspect.plan_report import Claims, Omission, PlanReport
+    from manager.client.inspect.plan_report import Claims, Omission, PlanReport
 
 
 class Planned(NamedTuple):
@@ -103,7 +103,7 @@ def plan(output: str, verbose: bool, names: tuple[str, ...], **given: Any) -> in
 
 def _report(planned: Planned, omissions: Sequence[Omission], output: str, *, offline: bool, verbose: bool) -> int:
     from manager.cli.plan_output import markdown, structured, text
-    from manager.inspect.plan_report import exit_code
+    from manager.client.inspect.plan_report import exit_code
 
     reports, claims = planned
     if output == "text":
@@ -142,10 +142,10 @@ async def run_plan(
 ) -> Planned:
     """The plan of each parent in the files, in the cluster, or in both. Raises problems."""
     async with looking(view, progress, needs_parent=True) as planner:
-        from manager.inspect.claims import claims_deleted_by_user, with_claims
-        from manager.inspect.effects import only_effects
-        from manager.inspect.order_risks import with_order_risks
-        from manager.inspect.plan import plan as make
+        from manager.client.inspect.claims import claims_deleted_by_user, with_claims
+        from manager.client.inspect.effects import only_effects
+        from manager.client.inspect.order_risks import with_order_risks
+        from manager.client.inspect.plan import plan as make
 
         planner = replace(planner, omit=omit)
         reports = await with_order_risks(planner, await make(planner, names))

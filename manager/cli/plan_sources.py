@@ -44,8 +44,8 @@ from manager.render.wire import TEMPLATE_STEPS, WorkerLimits
 
 if TYPE_CHECKING:
     from apis.intent import Family, Identity
+    from manager.client.inspect.plan import Planner
     from manager.dryrun.manifests import Found
-    from manager.inspect.plan import Planner
     from manager.kube.client import ApiCluster
     from manager.kube.interfaces import ClusterReader, Resource
     from manager.render.pool import Renderer
@@ -131,7 +131,7 @@ class PlanSources:
     @property
     def tenant_source(self) -> TenantSource:
         """The source of Tenants. Without the flag, an example folder can set it."""
-        from manager.examples.load import example_tenants
+        from manager.client.examples.load import example_tenants
 
         return self.tenants or example_tenants(self.paths)
 
@@ -139,7 +139,7 @@ class PlanSources:
     def accounts(self) -> Accounts:
         """The configured ServiceAccounts. An example folder can name some, and rendering from files needs none."""
         from apis.intent import Identity
-        from manager.examples.load import example_accounts
+        from manager.client.examples.load import example_accounts
         from policy.account import Accounts, by_family
 
         unused = Identity("default", "default") if self.render_only and self.offline else None
@@ -181,7 +181,7 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
         stack.push_async_callback(renderer.close)
         if needs_parent:
             # The start of the worker and the import of the planner take about equally long.
-            await asyncio.gather(renderer.warm(), asyncio.to_thread(import_module, "manager.inspect.plan"))
+            await asyncio.gather(renderer.warm(), asyncio.to_thread(import_module, "manager.client.inspect.plan"))
             _note_ignored_tenants(found, view.tenant_source)
             await _check_permit_templates(found, renderer)
         yield replace(await _planner(view, found, cluster, renderer, stack), progress=progress)
@@ -190,6 +190,8 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
 async def _planner(
     view: PlanSources, found: list[Found], cluster: ApiCluster | None, renderer: Renderer, stack: AsyncExitStack
 ) -> Planner:
+    from manager.client.inspect.inputs import check_enabled, parent_names
+    from manager.client.inspect.plan import Planner
     from manager.dryrun.deletions import Deletions, without_objects
     from manager.dryrun.folder import Folder, openapi
     from manager.dryrun.listed_targets import ListedTargets
@@ -197,8 +199,6 @@ async def _planner(
     from manager.dryrun.partial_change import GivenObjects
     from manager.dryrun.preview import DryRun, OfflinePreview, Previewer, no_preview
     from manager.dryrun.validation import Validating
-    from manager.inspect.inputs import check_enabled, parent_names
-    from manager.inspect.plan import Planner
     from manager.kube.capabilities import CapabilityReader
     from manager.render.coercion import Schemas
     from manager.render.helm.charts import Charts
@@ -251,10 +251,10 @@ async def _planner(
 
 def read_objects(view: PlanSources, *, needs_parent: bool) -> list[Found]:
     """The objects of the files. Raises Invalid for a mistake that would otherwise look like an empty plan."""
+    from manager.client.inspect.inputs import check_fields, check_namespace, check_served, copyhold_objects, offline_notes
     from manager.dryrun.files import name_of
     from manager.dryrun.manifests import helm_hook_warnings, read
     from manager.dryrun.overlay import is_encrypted
-    from manager.inspect.inputs import check_fields, check_namespace, check_served, copyhold_objects, offline_notes
 
     found = read(view.paths)
     check_served(found)
@@ -284,7 +284,7 @@ def read_objects(view: PlanSources, *, needs_parent: bool) -> list[Found]:
 
 async def with_custom_namespaces(found: list[Found], view: PlanSources, cluster: ClusterReader, *, strict: bool) -> list[Found]:
     """Set the namespace for the kinds that only the cluster knows. If `strict`, raises Invalid for one that differs from -n."""
-    from manager.inspect.inputs import check_namespace
+    from manager.client.inspect.inputs import check_namespace
 
     served = await cluster.served() if found else ()
     if strict and view.files_namespace:
@@ -293,7 +293,7 @@ async def with_custom_namespaces(found: list[Found], view: PlanSources, cluster:
 
 
 def _with_namespaces(found: list[Found], view: PlanSources, served: Sequence[Resource] = ()) -> list[Found]:
-    from manager.inspect.inputs import in_namespace, namespaced
+    from manager.client.inspect.inputs import in_namespace, namespaced
     from manager.kube.config import context_namespace
 
     lacking = {id(item) for item in namespaced(found, served) if not item.manifest["metadata"].get("namespace")}
@@ -317,7 +317,7 @@ def _note_ignored_tenants(found: Sequence[Found], used: TenantSource) -> None:
 
 async def _check_permit_templates(found: Sequence[Found], renderer: Renderer) -> None:
     """Raise InputErrors for the permit templates that admission would refuse."""
-    from manager.inspect.inputs import InputErrors, copyhold_objects
+    from manager.client.inspect.inputs import InputErrors, copyhold_objects
     from manager.permits.validation.template import KINDS, judge
 
     errors = []

@@ -16,7 +16,7 @@ from manager.cli.plan_sources import PlanSources, files_namespace_option, read_o
 from manager.cli.platform_options import chosen_preset
 
 if TYPE_CHECKING:
-    from manager.inspect.rbac import RbacOutput
+    from manager.client.inspect.rbac import RbacOutput
 
 _NO_INVENTORY = (
     "no cluster is read: after an edit, add --context, "
@@ -76,13 +76,13 @@ def rbac(names: tuple[str, ...], scope: str, **given: Any) -> int:
 
 async def _build(sources: PlanSources, names: tuple[str, ...], scope: str) -> RbacOutput:
     from apis.meta import Ref
+    from manager.client.inspect import rbac as builder
+    from manager.client.inspect.inputs import check_namespace
+    from manager.client.inspect.planner import Planner
     from manager.dryrun.files import name_of
     from manager.dryrun.folder import Folder, openapi
     from manager.dryrun.overlay import Overlay
     from manager.dryrun.preview import no_preview
-    from manager.inspect import rbac as builder
-    from manager.inspect.inputs import check_namespace
-    from manager.inspect.planner import Planner
     from manager.kube.capabilities import CapabilityReader
     from manager.kube.interfaces import ClusterReader
     from manager.render.coercion import Schemas

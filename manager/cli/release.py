@@ -95,8 +95,8 @@ def release(
 async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str, *, force: bool, yes: bool) -> int:
     from apis.meta import Ref
     from apis.reasons import Reason
-    from manager.install.permits import end_exceptions
-    from manager.install.release import check_parents, free, is_endangered, library_owners, living, whoami
+    from manager.client.install.permits import end_exceptions
+    from manager.client.install.release import check_parents, free, is_endangered, library_owners, living, whoami
     from manager.kube.restmapper import resolve_kind
     from policy.ssa.origin import display_title
     from policy.ssa.permit_marks import permit_marks
@@ -139,8 +139,8 @@ async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str
 
 async def _release_many(cluster: ApiCluster, namespace: str, parent: str, *, delete: bool, yes: bool) -> int:
     from apis.meta import MANAGED, PARENT_PREFIX
-    from manager.install.left_behind import clean_up, remedies, select
-    from manager.install.search import search
+    from manager.client.install.left_behind import clean_up, remedies, select
+    from manager.client.install.search import search
     from policy.plan.messages.failures import counted
     from policy.removal.left_behind import Cleanup
 

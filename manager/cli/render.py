@@ -41,8 +41,8 @@ def render(output: str, show_secrets: bool, names: tuple[str, ...], **given: Any
       1  an error, or there is nothing to render for
       2  wrong usage
     """
+    from manager.client.inspect import rendered
     from manager.common.yaml_writer import to_yaml
-    from manager.inspect import rendered
 
     sources = PlanSources(render_only=True, **given)
     reports = plan_with_progress(sources, names).reports

@@ -11,8 +11,8 @@ from apis.meta import PROMOTE_ROLLOUT, Manifest
 from apis.problems import Gone, Unavailable
 from manager.cli.common import MANAGER, plain
 from manager.cli.watching import first_version
+from manager.client.overview.annotating import annotate
 from manager.kube.client import ApiCluster
-from manager.overview.annotating import annotate
 from policy.rollout.progress import Progress
 from policy.rollout.steering import Action, command, is_current, promotion_result
 

@@ -10,9 +10,9 @@ from rich.text import Text
 from apis.problems import Invalid
 from manager.app.connect import connect
 from manager.cli.common import plain, say_warning
-from manager.examples.example import Example, example
-from manager.examples.junit import junit
-from manager.examples.runner import ExampleResult, RunOptions, StepObserver, StepResult, run
+from manager.client.examples.example import Example, example
+from manager.client.examples.junit import junit
+from manager.client.examples.runner import ExampleResult, RunOptions, StepObserver, StepResult, run
 
 MARKS = {True: ("✗", "red"), False: ("✓", "green")}
 

@@ -31,7 +31,7 @@ from manager.cli.family_options import FAMILIES
 
 if TYPE_CHECKING:
     from apis.intent import Family
-    from manager.install.uninstall import UninstallFailure
+    from manager.client.install.uninstall import UninstallFailure
     from manager.kube.client import ApiCluster
 
 KEEP, KEEP_PARENTS, REMOVE, HAND_OVER = "keep", "keep-parents", "remove", "hand-over"
@@ -128,8 +128,8 @@ def uninstall(
     configure("error")
 
     async def work() -> int:
-        from manager.install.hook import stays_installed
-        from manager.install.uninstall import check_crds_unused
+        from manager.client.install.hook import stays_installed
+        from manager.client.install.uninstall import check_crds_unused
 
         clock = ServerTime(lambda: datetime.now(UTC), monotonic)
         async with connect(kubeconfig, context, heard=clock.heard) as cluster, _as_hook(cluster, namespace, hook_job):
@@ -156,7 +156,7 @@ def uninstall(
 async def _as_hook(cluster: ApiCluster, namespace: str, job: str | None) -> AsyncIterator[None]:
     import asyncio
 
-    from manager.install.hook_binding import bound_to_installation
+    from manager.client.install.hook_binding import bound_to_installation
 
     if not job:
         yield
@@ -188,8 +188,8 @@ class _Uninstall:
 
     async def confirm(self, what: str) -> bool:
         """Warn once about each active permit, and ask for confirmation."""
-        from manager.install.permits import grants
-        from manager.install.uninstall import every
+        from manager.client.install.permits import grants
+        from manager.client.install.uninstall import every
 
         for permit in (
             () if self.families else await every(self.cluster, lambda one: grants(one) and one.uid not in self.announced)
@@ -200,8 +200,8 @@ class _Uninstall:
         return confirm(f"This will {what}. Continue?", yes=self.yes)
 
     async def stop(self) -> None:
-        from manager.install.permits import ask_controller
-        from manager.install.uninstall import managers, stop
+        from manager.client.install.permits import ask_controller
+        from manager.client.install.uninstall import managers, stop
 
         if self.deployment is None:
             return
@@ -212,7 +212,7 @@ class _Uninstall:
 
     async def access_remains(self) -> bool:
         """End the permits, and report the targets that could not be revoked."""
-        from manager.install.permits import end_access
+        from manager.client.install.permits import end_access
 
         if not self.ends_permits or not _print_uninstall_failures(
             await end_access(self.cluster, self.namespace, self.now, say_warning)
@@ -222,9 +222,9 @@ class _Uninstall:
         return True
 
     async def keep_parents(self) -> int:
-        from manager.install.detach import detach
-        from manager.install.release import whoami
-        from manager.install.uninstall import every
+        from manager.client.install.detach import detach
+        from manager.client.install.release import whoami
+        from manager.client.install.uninstall import every
 
         if not await self.confirm("remove Copyhold's admission policies and finalizers; parents and targets stay"):
             return 2
@@ -241,8 +241,8 @@ class _Uninstall:
 
     async def delete_parents(self, *, crds: bool) -> int:
         from apis.kind import EVERY
-        from manager.install import uninstall as steps
-        from manager.install.release import whoami
+        from manager.client.install import uninstall as steps
+        from manager.client.install.release import whoami
 
         cluster, families, only = self.cluster, self.families, steps.of(self.families or EVERY)
         count, prune = len(await steps.every(cluster, only)), self.mode == REMOVE
@@ -303,7 +303,7 @@ def _check_usage(
 async def _report_running_controller(cluster: ApiCluster, namespace: str, families: frozenset[Family]) -> bool:
     """Print an error and return True if a running controller would undo the uninstall. `families` limits the check."""
     from apis.kind import NATIVE
-    from manager.install.uninstall import managers
+    from manager.client.install.uninstall import managers
 
     running = ", ".join(await managers(cluster, namespace, datetime.now(UTC), families or NATIVE))
     if running and families:

@@ -20,13 +20,13 @@ from apis.values import value_class
 from manager.app.connect import endpoint
 from manager.cli.common import say, until_signal
 from manager.cli.up_stack import live
+from manager.client.examples.example import Setup
+from manager.client.examples.load import Load, example_tenants, example_users, load
+from manager.client.examples.roles import user_roles
 from manager.controller.controller import Options
 from manager.embedded import kubeconfig
 from manager.embedded.cluster import Embedded
 from manager.embedded.storage.journal import InUse
-from manager.examples.example import Setup
-from manager.examples.load import Load, example_tenants, example_users, load
-from manager.examples.roles import user_roles
 from manager.render.helm.charts import Charts
 from manager.render.wire import TEMPLATE_STEPS
 from manager.transport.endpoint import As, Endpoint
@@ -116,8 +116,8 @@ async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
 @asynccontextmanager
 async def _console(settings: UpSettings, loaded: Load, where: Endpoint) -> AsyncIterator[Callable[[], str]]:
     """Serve the console for the administrator and the example's users. Yields a function for the line with its address."""
-    from manager.web.server import serving
-    from manager.web.viewer import Viewer
+    from manager.client.web.server import serving
+    from manager.client.web.viewer import Viewer
 
     endpoints = {"": where}
     for user, groups in example_users(settings.load, loaded.setup).items():

@@ -22,11 +22,11 @@ from manager.app.local_webhook import LocalWebhook
 from manager.app.publisher import Publisher, settings_of
 from manager.cli.common import say
 from manager.cli.up_dashboard import ActivityLine, Watcher, board, rows
+from manager.client.examples.capsule import admitted, with_tenants_first
+from manager.client.examples.example import Setup
+from manager.client.install.installer import install
 from manager.controller.controller import Options
 from manager.dryrun.folder import declared_kinds, is_crd
-from manager.examples.capsule import admitted, with_tenants_first
-from manager.examples.example import Setup
-from manager.install.installer import install
 from manager.kube.client import ApiCluster
 from manager.kube.dynamic import DynamicClient, with_retries
 from manager.kube.published_settings import reader_roles

@@ -12,7 +12,7 @@ from apis.problems import Blocked, Invalid, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from apis.values import value_class
-from manager.inspect.plan_report import PlannedTarget
+from manager.client.inspect.plan_report import PlannedTarget
 from manager.kube.addressing import object_path
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Actor, Resource

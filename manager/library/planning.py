@@ -8,9 +8,9 @@ from apis.kind import Parent
 from apis.meta import Ref
 from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
+from manager.client.inspect.plan_report import PlannedTarget
+from manager.client.inspect.prediction import Prediction
 from manager.dryrun.preview import Preview, preview_of
-from manager.inspect.plan_report import PlannedTarget
-from manager.inspect.prediction import Prediction
 from manager.library import cascade
 from manager.library.cluster import DATA_KEPT, OwnerCluster
 from manager.library.expiry import note_ends, without_kept_data

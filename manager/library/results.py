@@ -7,7 +7,7 @@ from typing import Literal, cast
 from apis.meta import Ref
 from apis.problems import Problem
 from apis.record import Record
-from manager.inspect.plan_report import PlannedTarget
+from manager.client.inspect.plan_report import PlannedTarget
 from manager.library.call import Report
 from manager.reconcile.actions.outcome import Outcome
 from policy.plan.decide import Verb

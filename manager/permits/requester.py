@@ -10,8 +10,8 @@ from apis.meta import Manifest
 from manager.kube.interfaces import Cluster
 from manager.kube.permissions import review_status
 from manager.kube.resources import RBAC_RESOURCES
-from policy.permits.requester import bindings_of, may_request
-from policy.permits.roles import Binding
+from policy.permits.approval.requester import bindings_of, may_request
+from policy.permits.permissions.roles import Binding
 
 
 async def is_permitted(cluster: Cluster, permit: Manifest) -> bool:

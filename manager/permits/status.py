@@ -9,11 +9,11 @@ from apis.meta import Manifest
 from apis.reasons import Reason
 from policy.kube.conditions import ready_of
 from policy.kube.timestamps import parse_time
-from policy.permits.actors import same
-from policy.permits.approvals import required_approvals
+from policy.permits.approval.actors import same
+from policy.permits.approval.approvals import required_approvals
+from policy.permits.phases.schedule import UNDECIDED, deadline, holds, rules_of
+from policy.permits.phases.snapshot import Snapshot
 from policy.permits.reasons import NOT_APPROVABLE
-from policy.permits.schedule import UNDECIDED, deadline, holds, rules_of
-from policy.permits.snapshot import Snapshot
 
 
 def status_of(permit: Manifest) -> Manifest:

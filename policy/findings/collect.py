@@ -9,7 +9,7 @@ from policy.findings.finding import UNREADABLE, Finding, Places, Urgency, kubect
 from policy.findings.parents import parent_findings
 from policy.findings.permits import permit_findings
 from policy.kube.conditions import ready_of
-from policy.permits.template_warnings import WARNINGS
+from policy.permits.templates.template_warnings import WARNINGS
 
 KINDS = tuple(kind for kind in kinds(EVERY) if kind.status)
 """The kinds that can have findings: parents, permits, templates and Tenants."""

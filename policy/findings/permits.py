@@ -11,9 +11,9 @@ from apis.reasons import Reason
 from policy.findings.finding import GRACE, Action, Finding, Places, Urgency, of_condition, unobserved
 from policy.kube.conditions import ready_of
 from policy.kube.timestamps import parse_time
+from policy.permits.audit.excess import REMAINS, WIDENED, excess_of
 from policy.permits.exceptions import overrides_of
-from policy.permits.excess import REMAINS, WIDENED, excess_of
-from policy.permits.schedule import ENDED, GIVING, UNDECIDED, active_of, ending
+from policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, active_of, ending
 
 REMAINS_URGENT = timedelta(days=1)
 """After this time, remaining objects are only a note. The search is not repeated, so their deletion cannot end the finding."""

@@ -6,7 +6,7 @@ from datetime import datetime
 from apis.kind import Parent
 from apis.meta import text_at
 from policy.kube.timestamps import parse_time
-from policy.permits.extension import OVERLAP
+from policy.permits.phases.extension import OVERLAP
 from policy.plan.decision import Decision
 from policy.plan.ownership.peers import Proof
 from policy.plan.ownership.ranking import ParentOf

@@ -51,7 +51,7 @@ OUTCOMES = frozenset(
         TransitionReason.SEARCH_INCOMPLETE,
     }
 )
-"""The reasons of the entries that follow the end (`policy.permits.outcome`)."""
+"""The reasons of the entries that follow the end (`policy.permits.revocation.outcome`)."""
 
 
 def created_by(actor: Mapping[str, Any]) -> str:

@@ -23,9 +23,9 @@ from manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, re
 from manager.app.local_webhook import LocalWebhook
 from manager.cli.commands import main
 from manager.cli.up import UpSettings
+from manager.client.install.installer import install
 from manager.controller.controller import Options
 from manager.embedded.cluster import Embedded
-from manager.install.installer import install
 from manager.kube.client import ApiCluster
 from manager.permits.controller.context import PermitObserver
 from manager.render.helm.charts import Charts

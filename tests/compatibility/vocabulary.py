@@ -11,16 +11,16 @@ import re
 
 from apis.kind import EVERY
 from apis.meta import Ref
+from manager.client.web.server import ROUTES
 from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.metrics import Metrics, Share
-from manager.web.server import ROUTES
 from tests.compatibility.recordings import ROOT
 from tests.compatibility.surface import flags
 
 REASONS = {
     "common": ("apis/reasons.py",),
     "parent": ("manager/reconcile/reporting/status.py", "policy/rollout/progress.py"),
-    "plan": ("policy/plan/decision.py", "manager/inspect/plan_report.py"),
+    "plan": ("policy/plan/decision.py", "manager/client/inspect/plan_report.py"),
     "permit": ("policy/permits/reasons.py", "manager/permits/controller/activate.py", "manager/permits/controller/prepare.py"),
     "permit-status": ("apis/copyhold/permitstatus.py",),
     "v1-instance": ("policy/stakater/v1status.py", "policy/stakater/frozen.py", "manager/stakater/v1/report.py"),

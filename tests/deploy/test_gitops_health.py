@@ -18,7 +18,7 @@ from manager.permits.controller.template_status import template_status
 from manager.reconcile.reporting.status import StatusInput, report
 from policy import cel
 from policy.cel import types
-from policy.permits.conditions import enter_phase
+from policy.permits.phases.conditions import enter_phase
 from policy.stakater import v2status, v2template
 from tests.support import debian
 from tests.support.helm import CHART

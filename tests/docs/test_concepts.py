@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from apis.copyhold.permitstatus import Phase
-from policy.permits import lifecycle
+from policy.permits.phases import lifecycle
 from policy.rollout import progress
 from tests.docs.pages import DOCS, blocks, table
 

@@ -9,11 +9,11 @@ import yaml
 
 from manager.permits.controller.events import line
 from manager.permits.notifications.receiver import FIELDS, parse_receiver
-from policy.permits.delivery import DeliveryResult
-from policy.permits.formats import CHATS
-from policy.permits.notification import Event, Notification
-from policy.permits.subscription import KEYS
-from policy.permits.summary import summarize
+from policy.permits.notifications.delivery import DeliveryResult
+from policy.permits.notifications.formats import CHATS
+from policy.permits.notifications.notification import Event, Notification
+from policy.permits.notifications.subscription import KEYS
+from policy.permits.notifications.summary import summarize
 from tests.docs.pages import DOCS, table
 from tests.manager.permits.lifecycle import Life
 from tests.support.receiver import receiver_secret

@@ -13,8 +13,8 @@ from apis.meta import Manifest
 from manager.cli.permit.main import permit
 from manager.permits.validation.template import judge, warnings
 from policy.permits import reasons as why
-from policy.permits.approvals import check_conditions
-from policy.permits.grants import LISTS, TEXTS
+from policy.permits.approval.approvals import check_conditions
+from policy.permits.permissions.grants import LISTS, TEXTS
 from tests.docs.pages import DOCS, table
 from tests.support.rendering import Shared
 

@@ -13,7 +13,7 @@ import yaml
 from apis.intent import Family
 from apis.kind import EVERY, Parent, find, kinds
 from apis.meta import Manifest, split_api_version
-from manager.inspect.unknown_fields import unknown_fields
+from manager.client.inspect.unknown_fields import unknown_fields
 from manager.permits.validation.template import judge
 from tests.docs.pages import PAGES, ROOT, Block, blocks
 from tests.support.rendering import Shared

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from manager.examples.example import example
+from manager.client.examples.example import example
 from tests.realserver.access import Access
 
 

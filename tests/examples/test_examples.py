@@ -8,9 +8,9 @@ import pytest
 
 from apis.copyhold.duration import seconds
 from apis.meta import ACCOUNTS_NAMESPACE
-from manager.examples.example import Example, example
-from manager.examples.runner import RunOptions, run
-from manager.examples.script import ScriptStep
+from manager.client.examples.example import Example, example
+from manager.client.examples.runner import RunOptions, run
+from manager.client.examples.script import ScriptStep
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.controller import endpoint

@@ -13,10 +13,10 @@ from apis.meta import Manifest, Ref
 from manager.app import inprocess
 from manager.app.inprocess import Wiring
 from manager.app.local_webhook import LocalWebhook, serve_webhook
+from manager.client.examples import runner
+from manager.client.examples.example import Example, example
+from manager.client.examples.runner import RunOptions, run
 from manager.dryrun.files import parse
-from manager.examples import runner
-from manager.examples.example import Example, example
-from manager.examples.runner import RunOptions, run
 from manager.kube.client import ApiCluster
 from manager.transport.client import Client
 from tests.examples.test_examples import FOLDERS, unhurried

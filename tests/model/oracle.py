@@ -8,13 +8,13 @@ from tempfile import TemporaryDirectory
 
 from apis.meta import MANAGED, Ref
 from manager.cli.common import connect
+from manager.client.inspect.plan import Planner, plan
 from manager.dryrun.deletions import without_objects
 from manager.dryrun.folder import Folder
 from manager.dryrun.manifests import Found
 from manager.dryrun.overlay import Overlay
 from manager.dryrun.preview import DryRun, changes
 from manager.embedded.patch.jsonpatch import merge_patch
-from manager.inspect.plan import Planner, plan
 from manager.render.coercion import Schemas
 from policy.account import Accounts
 from policy.ssa.payload import SERVER_SET

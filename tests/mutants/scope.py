@@ -84,9 +84,9 @@ SCOPE = {
     "policy.plan.writing.rejections": "recreates",
     "policy.removal.left_behind": "cleanup_of",
     # Who approves temporary access.
-    "policy.permits.approvals": "*",
+    "policy.permits.approval.approvals": "*",
     # The end of temporary access.
-    "policy.permits.schedule": "*",
+    "policy.permits.phases.schedule": "*",
     "policy.removal.leftovers": "*",
     "policy.plan.ownership.succession": "*",
     "policy.upgrade.follow_ups": "*",
@@ -94,7 +94,7 @@ SCOPE = {
     "manager.reconcile.planning.succession": "*",
     "manager.permits.controller.reconciler": "_Reconcile._expire _Reconcile._revoke*",
     "manager.permits.controller.revoke": "*",
-    "policy.permits.substitutes": "*",
+    "policy.permits.revocation.substitutes": "*",
     "manager.permits.controller.leftovers": "*",
     "policy.removal.expiry": "*",
     "manager.library.expiry": "*",

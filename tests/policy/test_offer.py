@@ -9,7 +9,7 @@ from apis.kind import Parent
 from apis.problems import Invalid
 from apis.selector import Selector
 from policy.apply.offer import Offer, Subject, offer_binder, offer_template, repeated
-from policy.permits.approvals import never_true
+from policy.permits.approval.approvals import never_true
 
 DEVS, SRE = Subject(SubjectKind.GROUP, "devs"), Subject(SubjectKind.GROUP, "sre")
 EDIT = Offer("edit", "edit", ("shop",), requesters=(DEVS,), approvers=(SRE,))

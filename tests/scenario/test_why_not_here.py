@@ -8,8 +8,8 @@ import pytest
 from click.testing import CliRunner
 
 from manager.cli.commands import main
-from manager.overview import controller_health
-from manager.overview.controller_health import ControllerHealth, Health
+from manager.client.overview import controller_health
+from manager.client.overview.controller_health import ControllerHealth, Health
 from tests.support.api import eventually, ref
 from tests.support.rbac import allowed
 from tests.support.shared_console import sharing

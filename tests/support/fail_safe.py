@@ -3,7 +3,7 @@
 from apis.copyhold.resourcepermit import KIND
 from apis.meta import FAIL_SAFE_PREFIX
 from policy.kube.timestamps import parse_time
-from policy.permits.fail_safe import finished_at
+from policy.permits.revocation.fail_safe import finished_at
 from tests.support.api import eventually, ref
 from tests.support.permit_requests import SERVING, granted, phases
 from tests.support.permits import GLOBAL, role_binding

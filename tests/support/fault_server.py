@@ -17,6 +17,7 @@ import pytest
 import uvloop
 
 from manager.app.connect import endpoint
+from manager.client.install.installer import install
 from manager.embedded.apiserver.http import Fault
 from manager.embedded.faults import (
     CutAnswer,
@@ -34,7 +35,6 @@ from manager.embedded.faults import (
     Strike,
 )
 from manager.embedded.meta.request import Request
-from manager.install.installer import install
 from manager.kube.client import ApiCluster
 from manager.transport.client import Client
 from tests.realserver.access import Access

@@ -8,9 +8,9 @@ import yaml
 
 from manager.cli.common import in_loop
 from manager.cli.plan_sources import PlanSources, looking
-from manager.examples.roles import user_roles
-from manager.inspect.plan import plan
-from manager.inspect.plan_report import Omission, PlanReport, exit_code
+from manager.client.examples.roles import user_roles
+from manager.client.inspect.plan import plan
+from manager.client.inspect.plan_report import Omission, PlanReport, exit_code
 from tests.support.api import Manifest, ref
 from tests.support.rbac import in_force
 from tests.support.stage import RBAC, Stage

@@ -7,21 +7,21 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import KEPT
-from manager.apply.change import Change, check_change, only_widens, plan_change, write_change
-from manager.apply.following import reconcile
-from manager.apply.roles import final_roles, narrow, needed_roles, wanted_roles
-from manager.apply.session import Forecast, Session
 from manager.cli.apply.inputs import in_namespaces, opened, read_files, repeatable
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome, warn
 from manager.cli.apply.question import ask
 from manager.cli.common import Progress, say
+from manager.client.apply.change import Change, check_change, only_widens, plan_change, write_change
+from manager.client.apply.following import reconcile
+from manager.client.apply.roles import final_roles, narrow, needed_roles, wanted_roles
+from manager.client.apply.session import Forecast, Session
+from manager.client.inspect import plan_report
 from manager.dryrun.folder import Folder
 from manager.dryrun.manifests import Found
-from manager.inspect import plan_report
 from policy.apply.grants import Objects, gained, grants_of
 from policy.apply.progress import Outcome, State
-from policy.permits.retention import retention_warnings
+from policy.permits.revocation.retention import retention_warnings
 from policy.rbac.needs import RoleScope
 
 Review = Callable[[Forecast], Iterable[str]]

@@ -11,14 +11,14 @@ from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.selector import Selector
-from manager.apply.session import Forecast, Session
-from manager.apply.writes import retried
 from manager.cli.apply.applying import apply_objects
 from manager.cli.apply.exporting import as_files, export
 from manager.cli.apply.inputs import namespace_of
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import warn
 from manager.cli.common import say
+from manager.client.apply.session import Forecast, Session
+from manager.client.apply.writes import retried
 from manager.dryrun.folder import selector_of
 from manager.dryrun.object_names import named_kinds, named_object
 from manager.dryrun.user_reads import Unreadable

@@ -2,10 +2,15 @@
 
 from apis.kind import Parent
 from apis.problems import Gone
-from manager.apply.change import parents_in
-from manager.apply.following import follow
-from manager.apply.offers import with_binders
-from manager.apply.removal import (
+from manager.cli.apply.inputs import named_parent, opened, read_files, repeatable
+from manager.cli.apply.options import Options
+from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome, warn
+from manager.cli.apply.question import ask
+from manager.cli.common import Progress, say
+from manager.client.apply.change import parents_in
+from manager.client.apply.following import follow
+from manager.client.apply.offers import with_binders
+from manager.client.apply.removal import (
     Removal,
     check_removal,
     delete_accounts,
@@ -14,13 +19,8 @@ from manager.apply.removal import (
     orphan_parent,
     plan_removal,
 )
-from manager.apply.roles import delete_roles
-from manager.apply.session import Session
-from manager.cli.apply.inputs import named_parent, opened, read_files, repeatable
-from manager.cli.apply.options import Options
-from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome, warn
-from manager.cli.apply.question import ask
-from manager.cli.common import Progress, say
+from manager.client.apply.roles import delete_roles
+from manager.client.apply.session import Session
 from manager.kube.resources import SERVICE_ACCOUNTS
 from policy.apply.grants import Objects, belongs_to, grants_of, is_generated
 from policy.apply.progress import State

@@ -5,13 +5,13 @@ from collections.abc import Sequence
 import click
 
 from apis.kind import Parent
-from manager.apply.session import Session
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import warn
+from manager.client.apply.session import Session
+from manager.client.inspect.rbac import rbac
 from manager.common.yaml_writer import to_yaml
 from manager.dryrun.folder import Folder
 from manager.dryrun.manifests import Found
-from manager.inspect.rbac import rbac
 from policy.rbac.needs import RoleScope
 
 

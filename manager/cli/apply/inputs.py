@@ -7,12 +7,12 @@ from contextlib import asynccontextmanager, contextmanager
 from apis.kind import EVERY, Parent, kinds
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
-from manager.apply.session import Session
 from manager.cli.apply.options import Options
 from manager.cli.common import connect, say
 from manager.cli.plan_sources import PlanSources, looking, read_objects, with_custom_namespaces
+from manager.client.apply.session import Session
+from manager.client.inspect.rbac import takes
 from manager.dryrun.manifests import Found
-from manager.inspect.rbac import takes
 from manager.kube.config import context_namespace
 
 

@@ -6,7 +6,6 @@ from apis.copyhold.duration import extended_seconds
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
-from manager.apply.session import Session
 from manager.cli.apply.applying import apply_objects
 from manager.cli.apply.exporting import as_files, export
 from manager.cli.apply.options import Options
@@ -14,10 +13,11 @@ from manager.cli.apply.output import show, warn
 from manager.cli.common import say
 from manager.cli.plan_output import PlanLine
 from manager.cli.plan_output.targets import row
+from manager.client.apply.session import Session
 from manager.dryrun.user_reads import Unreadable
 from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
 from policy.apply.offer import REQUESTER_ROLE, REVIEWER_ROLE, Offer, binder_of, offer_binder, offer_template, repeated
-from policy.permits.risks import Risk, risks_of
+from policy.permits.permissions.risks import Risk, risks_of
 from policy.plan.messages.failures import some
 from policy.tenancy import reserved_namespaces, tenancy
 

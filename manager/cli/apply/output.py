@@ -5,11 +5,11 @@ from functools import partial
 
 from apis.kind import Parent
 from apis.meta import ACCOUNTS_NAMESPACE, Key
-from manager.apply.session import Forecast
 from manager.cli.common import NEEDS_USER, put, say
 from manager.cli.plan_output import PlanLine, text
 from manager.cli.plan_output.groups import MIN_GROUP, Entry, grouped, shortened
 from manager.cli.plan_output.targets import row
+from manager.client.apply.session import Forecast
 from policy.apply.grants import Grants
 from policy.apply.progress import Outcome, State, argument
 from policy.plan.messages.failures import counted

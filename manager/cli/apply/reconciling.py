@@ -3,10 +3,10 @@
 from apis.kind import Parent
 from apis.problems import Blocked, Gone, Invalid
 from apis.reasons import Reason
-from manager.apply.following import reconcile
 from manager.cli.apply.inputs import named_parent, opened
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import exit_code, say_next_step, show_outcome
+from manager.client.apply.following import reconcile
 from policy.agenda.requests import gets_answers, takes_requests
 from policy.apply.progress import CORDONED, State
 

@@ -53,9 +53,9 @@ def activity(
     """
     from manager.cli.permit.activity_report import print_report
     from manager.cli.permit.activity_review import review
-    from manager.permit_client.activity import access_of, collect
-    from manager.permit_client.audit_log import AuditLog
-    from manager.permit_client.export import STANDARD_INPUT, is_file
+    from manager.client.permits.activity import access_of, collect
+    from manager.client.permits.audit_log import AuditLog
+    from manager.client.permits.export import STANDARD_INPUT, is_file
 
     if (permit, *logs).count(STANDARD_INPUT) > 1:
         raise click.UsageError("standard input can be read only once: replace one - with a file")
@@ -73,7 +73,7 @@ def activity(
 
 
 async def _fetch(access: Access, name: str) -> Manifest:
-    from manager.permit_client import client
+    from manager.client.permits import client
 
     async with access.connect() as connection:
         return await client.fetch(connection, name)
@@ -81,8 +81,8 @@ async def _fetch(access: Access, name: str) -> Manifest:
 
 def _exported(path: str, namespace: str, name: str) -> Manifest:
     """The selected permit of a file. If an archive has several versions of it, this is the one with the longest audit trail."""
-    from manager.permit_client.export import permits_in, read
-    from manager.permit_client.trail import transitions_of
+    from manager.client.permits.export import permits_in, read
+    from manager.client.permits.trail import transitions_of
 
     named = [each for each in permits_in(read(path)) if name in ("", each["metadata"].get("name"))]
     found = [each for each in named if namespace in ("", each["metadata"].get("namespace"))]

@@ -9,11 +9,11 @@ from rich.cells import cell_len
 from apis.meta import Manifest
 from manager.cli.common import plain, say, say_warning
 from manager.cli.permit.options import as_json
-from manager.permit_client.activity import Activity
-from manager.permit_client.audit_log import AuditLog
+from manager.client.permits.activity import Activity
+from manager.client.permits.audit_log import AuditLog
 from manager.permits.status import place_of
 from policy.kube.timestamps import format_time, parse_time
-from policy.permits.activity import Flag, Granted, coverage_gaps
+from policy.permits.audit.activity import Flag, Granted, coverage_gaps
 
 COLUMNS = ("TIME", "FLAGS", "USER", "VERB", "RESOURCE", "NAMESPACE", "NAME", "CODE", "VIA")
 _MAX_WIDTH = 64  # a longer cell is printed in full, but does not widen its column

@@ -7,12 +7,12 @@ from manager.cli.common import in_loop
 from manager.cli.permit.activity_report import print_reports
 from manager.cli.permit.options import DONE, FAILED, Access
 from manager.cli.permit.report_sources import read_permits
-from manager.permit_client import export
-from manager.permit_client.activity import access_of, collect
-from manager.permit_client.audit_log import AuditLog
-from manager.permit_client.report import RETENTION, Checker
+from manager.client.permits import export
+from manager.client.permits.activity import access_of, collect
+from manager.client.permits.audit_log import AuditLog
+from manager.client.permits.report import RETENTION, Checker
 from manager.permits.status import place_of
-from policy.permits.report import Filters
+from policy.permits.audit.report import Filters
 
 
 def review(access: Access, path: str | None, filters: Filters, log: AuditLog, output: str, *, everywhere: bool) -> int:

@@ -10,21 +10,21 @@ from typing import Any, NamedTuple
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Key, Manifest
 from manager.cli.permit import grants as grant_lines
+from manager.client.permits.terms import approvers, automatic_and_start
 from manager.common.yaml_writer import compact_yaml
-from manager.permit_client.terms import approvers, automatic_and_start
 from manager.permits.status import count_approvals, digest_of, obstacle, phase_of, place_of, status_of, time_left, who
 from policy.kube.conditions import ready_of
-from policy.permits.access import access_of, for_review, namespaces_of
+from policy.permits.audit.excess import excess_of
+from policy.permits.audit.period import period_of
 from policy.permits.exceptions import NEEDS_CONTROLLER, lost_values
-from policy.permits.excess import excess_of
-from policy.permits.extension import replacement_warnings
-from policy.permits.fail_safe import timer_note, without_timers
-from policy.permits.grants import amounts_to_all
-from policy.permits.period import period_of
-from policy.permits.remains import titles
-from policy.permits.risks import risks_of
-from policy.permits.schedule import active_of, time_limit
-from policy.permits.sessions import session_warning
+from policy.permits.permissions.access import access_of, for_review, namespaces_of
+from policy.permits.permissions.grants import amounts_to_all
+from policy.permits.permissions.risks import risks_of
+from policy.permits.phases.extension import replacement_warnings
+from policy.permits.phases.schedule import active_of, time_limit
+from policy.permits.revocation.fail_safe import timer_note, without_timers
+from policy.permits.revocation.remains import titles
+from policy.permits.revocation.sessions import session_warning
 
 
 class StyledLine(NamedTuple):

@@ -5,8 +5,8 @@ from collections.abc import Iterator, Sequence
 from apis.copyhold.resourcepermit import TemplateKind
 from apis.meta import Manifest
 from manager.cli.permit.describe import StyledLine, fact
-from manager.permit_client.parameters import SchemaProperty, format_value, parameters
-from manager.permit_client.terms import terms
+from manager.client.permits.parameters import SchemaProperty, format_value, parameters
+from manager.client.permits.terms import terms
 
 
 def describe_templates(templates: Sequence[Manifest]) -> Iterator[StyledLine]:

@@ -6,9 +6,9 @@ from typing import Any
 from apis.problems import Blocked, Forbidden, Gone
 from manager.cli.common import say
 from manager.cli.permit.options import program
-from manager.permit_client import client
-from manager.permit_client.catalog import offered
-from manager.permit_client.session import Session
+from manager.client.permits import client
+from manager.client.permits.catalog import offered
+from manager.client.permits.session import Session
 
 
 async def _why_not_offered(connection: Session, kind: str, name: str) -> str:

@@ -13,15 +13,15 @@ from manager.cli.common import confirm, plain, say
 from manager.cli.permit import grants
 from manager.cli.permit.options import DONE, FAILED, USAGE, program, warn_once
 from manager.cli.permit.table import table
-from manager.permit_client import client
-from manager.permit_client.identity import preset_for
-from manager.permit_client.session import Session
-from manager.permit_client.transition import request_transition
-from manager.permit_client.watch import watch_until
+from manager.client.permits import client
+from manager.client.permits.identity import preset_for
+from manager.client.permits.session import Session
+from manager.client.permits.transition import request_transition
+from manager.client.permits.watch import watch_until
 from manager.permits.status import obstacle, phase_of, place_of, status_of
-from policy.permits.offboarding import in_ending_order, may_reach_anybody, other_grants, permits_of
-from policy.permits.schedule import ENDED, holds
-from policy.permits.sessions import session_warning
+from policy.permits.phases.schedule import ENDED, holds
+from policy.permits.revocation.offboarding import in_ending_order, may_reach_anybody, other_grants, permits_of
+from policy.permits.revocation.sessions import session_warning
 from policy.plan.messages.failures import counted, some
 
 ROUNDS = 5

@@ -17,8 +17,8 @@ import click
 from apis.problems import Gone
 from apis.values import value_class
 from manager.cli.common import NAMESPACE, cluster_options, connect, failing_plainly, impersonation, say, say_warning
+from manager.client.permits.session import HOME, PROGRAM, Session
 from manager.common.frontends import report_retry
-from manager.permit_client.session import HOME, PROGRAM, Session
 from policy.kube.timestamps import format_time, parse_time
 
 if TYPE_CHECKING:

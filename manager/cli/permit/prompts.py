@@ -8,8 +8,7 @@ import click
 from apis.meta import Manifest
 from apis.problems import Invalid
 from manager.cli.common import plain
-from manager.dryrun.files import name_of, parse_one, read_text
-from manager.permit_client.parameters import (
+from manager.client.permits.parameters import (
     LARGEST,
     InvalidValue,
     SchemaProperty,
@@ -18,6 +17,7 @@ from manager.permit_client.parameters import (
     parameters,
     parse_value,
 )
+from manager.dryrun.files import name_of, parse_one, read_text
 
 STANDARD_INPUT = "-"
 

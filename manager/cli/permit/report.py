@@ -60,8 +60,8 @@ def report(
     """
     from manager.cli.permit.report_sources import read_sources
     from manager.cli.permit.report_table import report_table
-    from manager.permit_client.report import Checker, build_report
-    from manager.permit_client.report_formats import as_csv, as_document
+    from manager.client.permits.report import Checker, build_report
+    from manager.client.permits.report_formats import as_csv, as_document
 
     filters = filters_of(flags)
     sources = in_loop(read_sources(access, files, keys, keys_namespace, everywhere=everywhere))

@@ -9,9 +9,9 @@ from apis.problems import Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from apis.values import value_class
 from manager.cli.permit.options import Access
-from manager.permit_client import client, export
-from manager.permit_client.report import OTHER_NAMESPACES
-from manager.permit_client.trail import cluster_keys, transitions_of
+from manager.client.permits import client, export
+from manager.client.permits.report import OTHER_NAMESPACES
+from manager.client.permits.trail import cluster_keys, transitions_of
 from manager.permits.status import place_of
 
 

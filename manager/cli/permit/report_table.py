@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 
 from manager.cli.columns import aligned
-from manager.permit_client.report import Report, Trail
+from manager.client.permits.report import Report, Trail
 from policy.kube.timestamps import format_time
-from policy.permits.report import Row
+from policy.permits.audit.report import Row
 from policy.plan.messages.failures import some
 
 _COLUMNS = ("PERMIT", "WHO", "WHAT", "WHERE", "APPROVED BY", "START", "END", "TRAIL", "FINDINGS", "REASON")

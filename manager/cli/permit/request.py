@@ -20,7 +20,7 @@ from manager.cli.permit.options import (
     wait_option,
     warn_once,
 )
-from manager.permit_client.session import Session
+from manager.client.permits.session import Session
 
 if TYPE_CHECKING:
     from apis.meta import Manifest
@@ -122,7 +122,7 @@ def extend(
     Example:
       copyhold permit extend pod-reader-x7k2p -n shop --duration 1h
     """
-    from manager.permit_client import client
+    from manager.client.permits import client
 
     _check_usage(dry_run=dry_run, output=output, wait=wait)
 
@@ -142,8 +142,8 @@ def _check_usage(*, dry_run: bool, output: str | None, wait: bool) -> None:
 async def _submit(connection: Session, name: str | None, spec: Manifest, *, dry_run: bool, output: str | None, wait: bool) -> int:
     """Create a permit with the fields of `spec` that are not None, and return the exit code."""
     from manager.cli.permit.wait import wait_for_decision
-    from manager.permit_client import client
-    from manager.permit_client.overlap import warnings_about
+    from manager.client.permits import client
+    from manager.client.permits.overlap import warnings_about
     from manager.permits.status import place_of
 
     manifest = client.new_permit(connection.namespace, name, spec)

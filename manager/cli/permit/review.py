@@ -66,10 +66,10 @@ def approve(
     """
     from apis.copyhold.permitstatus import Phase
     from manager.cli.permit.wait import wait_for_decision
-    from manager.permit_client import client
-    from manager.permit_client.transition import request_transition
+    from manager.client.permits import client
+    from manager.client.permits.transition import request_transition
     from manager.permits.status import approval_objection, count_approvals, digest_of, phase_of, status_of
-    from policy.permits.schedule import rules_of
+    from policy.permits.phases.schedule import rules_of
 
     changes = {"duration": duration, "keepFor": keep_for, "startTime": start}
 
@@ -180,10 +180,10 @@ def retry(access: Access, name: str, message: str | None, wait: bool) -> int:
 def _transition(access: Access, name: str, phase: str, message: str | None, *, wait: bool = False) -> int:
     from apis.copyhold.permitstatus import Phase
     from manager.cli.permit.wait import wait_for_decision
-    from manager.permit_client.overlap import warnings_about
-    from manager.permit_client.transition import request_transition
+    from manager.client.permits.overlap import warnings_about
+    from manager.client.permits.transition import request_transition
     from manager.permits.status import phase_of, place_of, status_of, was_withdrawn
-    from policy.permits.sessions import session_warning
+    from policy.permits.revocation.sessions import session_warning
 
     async def work() -> int:
         async with access.connect() as connection:

@@ -16,7 +16,7 @@ from manager.cli.permit.options import (
     permit_command,
     print_document,
 )
-from manager.permit_client.session import Session
+from manager.client.permits.session import Session
 
 if TYPE_CHECKING:
     from apis.meta import Manifest
@@ -60,9 +60,9 @@ def list_(
       copyhold permit list -A --to-review
     """
     from manager.cli.permit.table import table
-    from manager.permit_client import client
+    from manager.client.permits import client
     from manager.permits.status import is_requester, obstacle, phase_of, place_of
-    from policy.permits.actors import actor_of
+    from policy.permits.approval.actors import actor_of
 
     async def work() -> int:
         async with access.connect() as connection:
@@ -73,7 +73,7 @@ def list_(
                 scope = "" if everywhere else f"namespace {connection.namespace}"
             found = [one for one in found if not phases or phase_of(one) in phases]
             if mine:
-                from manager.permit_client.identity import comparable  # it loads all kinds
+                from manager.client.permits.identity import comparable  # it loads all kinds
 
                 me = await comparable(connection.cluster, actor_of(await connection.cluster.user_info()))
                 found = [one for one in found if is_requester(one, me)]
@@ -96,7 +96,7 @@ def list_(
 
 async def _list_readable(connection: Session) -> tuple[list[Manifest], str]:
     """Return the permits that the user may list. If only some namespaces are readable, also warn and return their names."""
-    from manager.permit_client import client
+    from manager.client.permits import client
 
     found = await client.readable_permits(connection)
     if not found.only:
@@ -124,7 +124,7 @@ def show(access: Access, name: str, keys_namespace: str) -> int:
     Example:
       copyhold permit show pod-reader-x7k2p -n shop
     """
-    from manager.permit_client import client
+    from manager.client.permits import client
 
     async def work() -> int:
         async with access.connect() as connection:

@@ -9,7 +9,7 @@ from apis.meta import Manifest
 from manager.cli.columns import GAP, aligned
 from manager.cli.common import plain
 from manager.permits.status import count_approvals, digest_of, phase_of, status_of, time_left, who
-from policy.permits.excess import excess_of
+from policy.permits.audit.excess import excess_of
 
 COLUMNS = ("NAME", "PHASE", "FINDINGS", "LEFT", "APPROVALS", "REQUESTER", "TEMPLATE", "REASON")
 WIDTH = 100

@@ -20,7 +20,7 @@ def templates(access: Access, output: str) -> int:
       copyhold permit templates -n shop
     """
     from manager.cli.permit.describe_template import describe_templates
-    from manager.permit_client import catalog
+    from manager.client.permits import catalog
 
     async def work() -> int:
         async with access.connect() as connection:

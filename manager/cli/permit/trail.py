@@ -7,9 +7,9 @@ from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.values import value_class
 from manager.cli.permit.describe import StyledLine
+from manager.client.permits.export import Line, permit_in
+from manager.client.permits.trail import check_entries, cluster_keys, describe_transition, transitions_of
 from manager.kube.interfaces import ClusterReader
-from manager.permit_client.export import Line, permit_in
-from manager.permit_client.trail import check_entries, cluster_keys, describe_transition, transitions_of
 from manager.permits.signing.verify import Finding, key_ids
 from manager.permits.status import place_of, status_of
 from policy.plan.messages.failures import counted

@@ -46,9 +46,9 @@ def verify(access: Access, permit: str, keys: tuple[str, ...], known: str, keys_
       copyhold permit verify archive.jsonl --keys replaced-keys.yaml --keys keys.yaml
     """
     from manager.cli.permit.trail import verdict, verdict_of_lines
-    from manager.permit_client import client
-    from manager.permit_client import export as exports
-    from manager.permit_client.trail import cluster_keys
+    from manager.client.permits import client
+    from manager.client.permits import export as exports
+    from manager.client.permits.trail import cluster_keys
     from manager.permits.signing.verify import lacks_only_keys
 
     async def work() -> int:
@@ -97,8 +97,8 @@ def export(access: Access, name: str | None, keys_namespace: str, everywhere: bo
       copyhold permit export -A --since 30d > archive.jsonl
     """
     from apis.copyhold.duration import extended_seconds
-    from manager.permit_client import client
-    from manager.permit_client.export import read_public_keys
+    from manager.client.permits import client
+    from manager.client.permits.export import read_public_keys
     from manager.permits.export import bundle
     from manager.permits.status import is_recent
 

@@ -13,10 +13,10 @@ from apis.meta import Manifest
 from manager.cli.common import plain
 from manager.cli.permit.describe import StyledLine, facts
 from manager.cli.permit.options import DONE, FAILED, OVER
-from manager.permit_client.session import Session
-from manager.permit_client.terms import approvers
-from manager.permit_client.trail import describe_transition
-from manager.permit_client.watch import watch_until
+from manager.client.permits.session import Session
+from manager.client.permits.terms import approvers
+from manager.client.permits.trail import describe_transition
+from manager.client.permits.watch import watch_until
 from manager.permits.status import count_approvals, obstacle, phase_of, place_of, status_of
 
 ENDS: Mapping[str, int] = {Phase.ACTIVE: DONE, Phase.FAILED: FAILED, Phase.DENIED: OVER, Phase.EXPIRED: OVER}

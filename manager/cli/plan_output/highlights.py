@@ -7,8 +7,8 @@ from typing import NamedTuple
 from apis.kind import Parent
 from manager.cli.plan_output.groups import Entry, grouped
 from manager.cli.plan_output.targets import STYLES, PlanLine, claim_lines, fails, is_written, row, subject_changes, when
-from manager.inspect.order_risks import cause, remedy
-from manager.inspect.plan_report import Claims, Omission, OrderRisk, PlannedTarget, PlanReport
+from manager.client.inspect.order_risks import cause, remedy
+from manager.client.inspect.plan_report import Claims, Omission, OrderRisk, PlannedTarget, PlanReport
 from policy.kube.contents import grants_access
 from policy.plan.decide import Verb
 from policy.plan.messages.failures import located

@@ -12,7 +12,7 @@ from apis.values import value_class
 from manager.cli.plan_output.highlights import highlights
 from manager.cli.plan_output.targets import PlanLine, row
 from manager.cli.plan_output.text import OFFLINE, parent_lines, total
-from manager.inspect.plan_report import Claims, Omission, PlanReport, exit_code, is_unchanged
+from manager.client.inspect.plan_report import Claims, Omission, PlanReport, exit_code, is_unchanged
 from policy.kube.conditions import cut
 from policy.plan.messages.failures import counted
 

@@ -55,10 +55,10 @@ from apis.intent import Family
 from apis.meta import Manifest
 from apis.problems import Problem
 from manager.cli.plan_output.subjects import granted, revoked
+from manager.client.inspect.inputs import InputErrors
+from manager.client.inspect.order_risks import cause, remedy
+from manager.client.inspect.plan_report import Claims, Omission, OrderRisk, PlannedTarget, PlanReport, exit_code, summary
 from manager.dryrun.preview import FieldChange
-from manager.inspect.inputs import InputErrors
-from manager.inspect.order_risks import cause, remedy
-from manager.inspect.plan_report import Claims, Omission, OrderRisk, PlannedTarget, PlanReport, exit_code, summary
 
 API_VERSION = "plan.copyhold.dev/v1"
 

@@ -8,9 +8,9 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.values import value_class
 from manager.cli.plan_output.subjects import granted, revoked
+from manager.client.inspect.plan_report import Claims, PlannedTarget
 from manager.common.frontends import plain
 from manager.dryrun.preview import FieldChange, Preview
-from manager.inspect.plan_report import Claims, PlannedTarget
 from policy.plan.decide import Verb
 
 STYLES = {

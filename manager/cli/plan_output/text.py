@@ -7,9 +7,18 @@ from functools import partial
 from manager.cli.plan_output.groups import MIN_GROUP, Entry, grouped, shortened
 from manager.cli.plan_output.highlights import highlights
 from manager.cli.plan_output.targets import PlanLine, is_written, row, target_lines, when
+from manager.client.inspect.order_risks import cause
+from manager.client.inspect.plan_report import (
+    COUNTS,
+    Claims,
+    Omission,
+    PlannedTarget,
+    PlanReport,
+    PlanState,
+    is_settled,
+    is_unchanged,
+)
 from manager.common.frontends import plain
-from manager.inspect.order_risks import cause
-from manager.inspect.plan_report import COUNTS, Claims, Omission, PlannedTarget, PlanReport, PlanState, is_settled, is_unchanged
 from policy.plan.messages.failures import counted, located, some
 
 STATES = {PlanState.DELETING: "deleting", PlanState.CORDONED: "cordoned", PlanState.HELD: "blocked"}

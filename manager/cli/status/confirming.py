@@ -11,8 +11,8 @@ from manager.cli.apply.question import ask
 from manager.cli.common import MANAGER, NEEDS_USER, connect, put, say
 from manager.cli.rollout_status import find_parent
 from manager.cli.watching import first_version
+from manager.client.overview.confirming import confirm, read_confirmations
 from manager.kube.client import ApiCluster
-from manager.overview.confirming import confirm, read_confirmations
 from policy.overview.confirming import Confirmation
 from policy.plan.messages.failures import counted
 from policy.removal.confirmations import confirm_command

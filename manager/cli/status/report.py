@@ -11,9 +11,9 @@ from apis.kind import Kind
 from apis.meta import Manifest
 from apis.values import value_class
 from manager.cli.common import NEEDS_USER
-from manager.overview.controller_health import ControllerHealth, Health
-from manager.overview.namespace_view import NamespaceView
-from manager.overview.subjects import Source
+from manager.client.overview.controller_health import ControllerHealth, Health
+from manager.client.overview.namespace_view import NamespaceView
+from manager.client.overview.subjects import Source
 from policy.findings.collect import findings
 from policy.findings.coverage import Coverage
 from policy.findings.finding import Finding, Urgency

@@ -15,12 +15,12 @@ from apis.values import value_class
 from manager.cli.common import connect, put, until_signal
 from manager.cli.status.report import Report, report_of
 from manager.cli.status.text import lines
+from manager.client.overview.controller_health import read_health
+from manager.client.overview.namespace_view import read_namespace, read_records
+from manager.client.overview.subjects import Source, read_sources
 from manager.common.frontends import report_retry
 from manager.kube.client import ApiCluster
 from manager.kube.clock import ServerTime
-from manager.overview.controller_health import read_health
-from manager.overview.namespace_view import read_namespace, read_records
-from manager.overview.subjects import Source, read_sources
 from policy.findings.collect import KINDS
 
 PERIOD = 10.0

@@ -5,9 +5,9 @@ from datetime import datetime, timedelta
 from textwrap import wrap
 
 from manager.cli.status.report import Report
+from manager.client.overview.controller_health import ControllerHealth, Health
+from manager.client.overview.namespace_view import NamespaceView
 from manager.common.frontends import plain
-from manager.overview.controller_health import ControllerHealth, Health
-from manager.overview.namespace_view import NamespaceView
 from manager.permits.status import span
 from manager.transport.agent import VERSION
 from policy.findings.coverage import Coverage

@@ -26,18 +26,18 @@ from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.storage.inventory import without_inventory
 from policy.kube.timestamps import parse_time
-from policy.permits import manager_steps
-from policy.permits.approvals import recheck
-from policy.permits.conditions import READY_BY_PHASE, with_ready
+from policy.permits.approval.approvals import recheck
+from policy.permits.approval.requester import refusal
+from policy.permits.approval.terms import objection, start_objection
 from policy.permits.errors import Refused
 from policy.permits.exceptions import without_creates
-from policy.permits.extension import ended_early
+from policy.permits.phases import manager_steps
+from policy.permits.phases.conditions import READY_BY_PHASE, with_ready
+from policy.permits.phases.extension import ended_early
+from policy.permits.phases.snapshot import Snapshot
+from policy.permits.phases.transition import Transition
 from policy.permits.reasons import APPLY_FAILED, APPROVAL_INVALID, REQUESTER_NOT_PERMITTED, TransitionReason
-from policy.permits.remains import continuing
-from policy.permits.requester import refusal
-from policy.permits.snapshot import Snapshot
-from policy.permits.terms import objection, start_objection
-from policy.permits.transition import Transition
+from policy.permits.revocation.remains import continuing
 from policy.plan.order import Plan
 from policy.plan.ownership.exceptions import overridden_keys
 

@@ -13,10 +13,10 @@ from manager.reconcile.applying.ssa import actor_for
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.rendering.sources import Source
 from manager.reconcile.state import ParentState
-from policy.permits.roles import ROLES, Role, RoleKey, role_status
-from policy.permits.schedule import ending, seconds_left
-from policy.permits.transition import Change
-from policy.permits.widening import widen
+from policy.permits.permissions.roles import ROLES, Role, RoleKey, role_status
+from policy.permits.permissions.widening import widen
+from policy.permits.phases.schedule import ending, seconds_left
+from policy.permits.phases.transition import Change
 from policy.plan.decide import Owner
 
 log = structlog.get_logger("copyhold")

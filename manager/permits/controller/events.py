@@ -12,8 +12,8 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import GROUP, Manifest, Ref
 from apis.reasons import Reason
 from manager.telemetry.events import EventType, Notice
+from policy.permits.notifications.summary import length_of, shorten, summarize
 from policy.permits.reasons import TransitionReason
-from policy.permits.summary import length_of, shorten, summarize
 
 ACTOR_LABEL = f"event.{GROUP}/actor"
 ACTOR_KIND_LABEL = f"event.{GROUP}/actor-kind"

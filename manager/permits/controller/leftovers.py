@@ -33,8 +33,8 @@ from manager.reconcile.context import ReconcileContext
 from manager.reconcile.planning.plan_context import PlanContext
 from policy.account import account_of, resolve_account
 from policy.kube.velero import is_restored_by_velero
-from policy.permits.roles import BINDINGS, ROLES
-from policy.permits.schedule import is_finished, standby_delay
+from policy.permits.permissions.roles import BINDINGS, ROLES
+from policy.permits.phases.schedule import is_finished, standby_delay
 from policy.plan.decide import Decision, Item, Owner, Verb
 from policy.plan.ownership.peers import Peer, Proof
 from policy.plan.ownership.succession import grants_access

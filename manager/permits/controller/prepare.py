@@ -15,13 +15,13 @@ from manager.permits.validation.template import read_template
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.rendering.sources import Source
 from policy.kube.conditions import ready_of
-from policy.permits import manager_steps
-from policy.permits.approvable import check_approvable
+from policy.permits.approval.approvable import check_approvable
+from policy.permits.approval.terms import check_automatic
 from policy.permits.errors import Refused
+from policy.permits.phases import manager_steps
+from policy.permits.phases.transition import Transition
 from policy.permits.reasons import NOT_APPROVABLE
-from policy.permits.retention import with_default_retention
-from policy.permits.terms import check_automatic
-from policy.permits.transition import Transition
+from policy.permits.revocation.retention import with_default_retention
 
 CONDITIONS_NOT_MET = "ApprovalConditionsNotMet"
 

@@ -1,6 +1,6 @@
 """Reconciles a permit: performs the steps that are due, until the permit waits for a user or for a time.
 
-Each step verifies the audit trail, asks `policy.permits.schedule` for the action by the API server's clock, performs it, and
+Each step verifies the audit trail, asks `phases.schedule` for the action by the API server's clock, performs it, and
 saves the signed transition with the status and the records. A permit that fails verification is revoked.
 
 A transition is written once, because a concurrent write causes a conflict. Nothing is applied at or after `until`.
@@ -35,16 +35,16 @@ from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.storage.inventory import without_inventory
 from manager.transport.client import URGENT
 from policy.kube.timestamps import format_time, parse_time
-from policy.permits import annotation, manager_steps
-from policy.permits.conditions import CLOSING, KEPT_DENIAL, with_ready
-from policy.permits.outcome import is_open, last_entry, overdue_entry, with_findings
+from policy.permits.audit.trail import append, end_entry, head
+from policy.permits.phases import annotation, manager_steps
+from policy.permits.phases.conditions import CLOSING, KEPT_DENIAL, with_ready
+from policy.permits.phases.restore import is_copy
+from policy.permits.phases.schedule import Action, Due, due, ending, phase_of, with_active
+from policy.permits.phases.transition import Change, Transition
+from policy.permits.phases.waiting import while_waiting
 from policy.permits.reasons import TransitionReason
-from policy.permits.remains import needs_search
-from policy.permits.restore import is_copy
-from policy.permits.schedule import Action, Due, due, ending, phase_of, with_active
-from policy.permits.trail import append, end_entry, head
-from policy.permits.transition import Change, Transition
-from policy.permits.waiting import while_waiting
+from policy.permits.revocation.outcome import is_open, last_entry, overdue_entry, with_findings
+from policy.permits.revocation.remains import needs_search
 from policy.tenancy import terminating
 from policy.upgrade.permits import is_kept_denial
 

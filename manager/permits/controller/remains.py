@@ -7,7 +7,7 @@ from apis.meta import Manifest
 from apis.problems import Problem
 from manager.common.pacing import paced
 from manager.kube.interfaces import ClusterReader
-from policy.permits.remains import Query, queries, remaining, search_result
+from policy.permits.revocation.remains import Query, queries, remaining, search_result
 
 SEARCH_SECONDS = 10.0
 """The time limit of a whole search. The message about the end waits for it."""

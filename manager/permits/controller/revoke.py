@@ -28,7 +28,7 @@ from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planning.planner import owner_of
 from manager.reconcile.pruning.prune import prune_all
 from manager.reconcile.state import WHOLE, ParentState
-from policy.permits.substitutes import can_substitute, may_have_substitute, may_release_as_parent
+from policy.permits.revocation.substitutes import can_substitute, may_have_substitute, may_release_as_parent
 from policy.plan.decide import Owner, decide
 from policy.ssa.ownership import observe
 

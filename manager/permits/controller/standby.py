@@ -17,8 +17,8 @@ from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.context import Observer, ReconcileContext
 from manager.reconcile.state import ParentState
 from manager.reconcile.storage.inventory import Inventory
-from policy.permits import annotation
-from policy.permits.schedule import ending, holds, seconds_left, standby_delay
+from policy.permits.phases import annotation
+from policy.permits.phases.schedule import ending, holds, seconds_left, standby_delay
 from policy.record_index import RecordIndex
 
 log = structlog.get_logger("copyhold")

@@ -22,8 +22,8 @@ from manager.kube.permissions import review_status
 from manager.kube.resources import QUOTAS
 from manager.permits.controller.runners import Runners
 from manager.permits.validation.template import GLOBAL, KINDS, selects
-from policy.permits.schedule import UNDECIDED
-from policy.permits.template_warnings import (
+from policy.permits.phases.schedule import UNDECIDED
+from policy.permits.templates.template_warnings import (
     WARNINGS,
     identity_of,
     job_shortage,

@@ -12,7 +12,7 @@ from manager.kube.resources import JOBS
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import parse_time
-from policy.permits.fail_safe import DELAY, NO_END, armed, finished_at, timers_of
+from policy.permits.revocation.fail_safe import DELAY, NO_END, armed, finished_at, timers_of
 
 RECHECK_DELAY = 2.0
 """Seconds until a new Job is read again. Its TTL depends on the time of its completion."""

@@ -9,7 +9,7 @@ from apis.meta import Manifest, Ref
 from manager.controller.cache import Cache
 from manager.permits.signing import verify
 from manager.permits.signing.keys import Keyring
-from policy.permits.trail import end_entry
+from policy.permits.audit.trail import end_entry
 
 log = structlog.get_logger("copyhold")
 

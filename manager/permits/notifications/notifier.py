@@ -23,12 +23,12 @@ from manager.permits.notifications.outbox import Outbox
 from manager.permits.notifications.sender import Sender
 from manager.permits.signing import keys
 from manager.telemetry.notifications import NotificationMetrics
-from policy.permits.delivery import DeliveryResult, backoff
-from policy.permits.notification import Notification
-from policy.permits.outcome import announceable
-from policy.permits.reminders import continued_by
-from policy.permits.schedule import ENDED
-from policy.permits.summary import summarize
+from policy.permits.notifications.delivery import DeliveryResult, backoff
+from policy.permits.notifications.notification import Notification
+from policy.permits.notifications.reminders import continued_by
+from policy.permits.notifications.summary import summarize
+from policy.permits.phases.schedule import ENDED
+from policy.permits.revocation.outcome import announceable
 
 log = structlog.get_logger("copyhold")
 

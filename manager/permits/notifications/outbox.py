@@ -19,8 +19,8 @@ from apis.values import value_class
 from manager.kube.interfaces import Cluster
 from manager.kube.resources import SECRETS
 from policy.kube.timestamps import parse_time
-from policy.permits.delivery import Entry
-from policy.permits.reminders import Reminder
+from policy.permits.notifications.delivery import Entry
+from policy.permits.notifications.reminders import Reminder
 
 RECEIVER_LABEL = f"notification.{GROUP}/receiver"
 REJECTED_LABEL = f"notification.{GROUP}/rejected"

@@ -15,9 +15,9 @@ from apis.suggest import closest
 from manager.controller.cache import Cache
 from manager.transport.agent import USER_AGENT
 from manager.transport.tls import client_context, trust
-from policy.permits.formats import Format, body_of
-from policy.permits.notification import Notification
-from policy.permits.subscription import KEYS, InvalidKey, Subscription, parse_subscription
+from policy.permits.notifications.formats import Format, body_of
+from policy.permits.notifications.notification import Notification
+from policy.permits.notifications.subscription import KEYS, InvalidKey, Subscription, parse_subscription
 
 KEY_PREFIX = "whsec_"
 MIN_KEY_BYTES = 24

@@ -1,4 +1,4 @@
-"""Keeps the reminders of one receiver in its outbox (`policy.permits.reminders`).
+"""Keeps the reminders of one receiver in its outbox (`policy.permits.notifications.reminders`).
 
 An entry has no payload, because the message is built from the permit when it is sent. The entry then stays until the permit's
 wait is over, so that neither a restart nor another replica repeats the message.
@@ -14,10 +14,10 @@ from apis.values import value_class
 from manager.common.pacing import paced
 from manager.permits.notifications.known_permits import KnownPermits
 from manager.permits.notifications.outbox import Outbox
-from policy.permits.delivery import Entry
-from policy.permits.notification import REMINDERS, Notification
-from policy.permits.reminders import Reminder, anchor_of, due_reminder
-from policy.permits.subscription import Subscription
+from policy.permits.notifications.delivery import Entry
+from policy.permits.notifications.notification import REMINDERS, Notification
+from policy.permits.notifications.reminders import Reminder, anchor_of, due_reminder
+from policy.permits.notifications.subscription import Subscription
 
 log = structlog.get_logger("copyhold")
 

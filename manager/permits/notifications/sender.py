@@ -22,10 +22,19 @@ from manager.permits.notifications.reminders import Reminders
 from manager.telemetry.notifications import NotificationMetrics
 from manager.transport.webhook import post
 from policy.kube.timestamps import EARLIEST, later
-from policy.permits.delivery import MAX_BACKOFF, DeliveryResult, Entry, backoff, overflow, result_of, retry_after, sending_order
-from policy.permits.notification import Event, Notification
-from policy.permits.reminders import is_review_over
-from policy.permits.subscription import Subscription
+from policy.permits.notifications.delivery import (
+    MAX_BACKOFF,
+    DeliveryResult,
+    Entry,
+    backoff,
+    overflow,
+    result_of,
+    retry_after,
+    sending_order,
+)
+from policy.permits.notifications.notification import Event, Notification
+from policy.permits.notifications.reminders import is_review_over
+from policy.permits.notifications.subscription import Subscription
 
 log = structlog.get_logger("copyhold")
 

@@ -3,7 +3,7 @@
 | Part | Check |
 | --- | --- |
 | seal | a known key signed the namespace, the name and the spec, including the requester |
-| trail | the audit trail is complete, and a known key signed each entry (`policy.permits.trail`) |
+| trail | the audit trail is complete, and a known key signed each entry (`policy.permits.audit.trail`) |
 | requester, phase | they match the first and the last transition, respectively |
 | snapshot | it matches its digest, and the last transition was signed with that digest |
 | end | it matches the transition that grants the access |
@@ -24,10 +24,10 @@ from apis.meta import Manifest
 from apis.values import value_class
 from manager.permits.signing import ed25519
 from policy.kube.canonical import canonical
-from policy.permits.approvals import required_approvals
-from policy.permits.digest import digest
+from policy.permits.approval.approvals import required_approvals
+from policy.permits.approval.digest import digest
+from policy.permits.audit.trail import Verify, seal_texts, verify
 from policy.permits.reasons import TransitionReason, approved_by
-from policy.permits.trail import Verify, seal_texts, verify
 
 
 class FindingPart(StrEnum):

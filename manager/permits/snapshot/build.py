@@ -33,9 +33,9 @@ from manager.reconcile.planning.plan_context import PlanContext
 from manager.reconcile.rendering.sources import Source
 from manager.render.documents import Document, Job
 from policy.kube.canonical import whole
-from policy.permits.fail_safe import NO_END, with_timers
-from policy.permits.schedule import time_limit
-from policy.permits.snapshot import Snapshot
+from policy.permits.phases.schedule import time_limit
+from policy.permits.phases.snapshot import Snapshot
+from policy.permits.revocation.fail_safe import NO_END, with_timers
 from policy.plan.messages.denials import see_rbac
 from policy.plan.messages.failures import located
 from policy.plan.ownership.succession import first_uid, request_name

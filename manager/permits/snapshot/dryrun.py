@@ -36,7 +36,7 @@ from manager.reconcile.planning.planner import Proposal, propose
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.permits.booking import after_their_end, awaits_revocation, ending_before, is_freed
 from policy.permits.exceptions import override_texts, read_permission
-from policy.permits.roles import BINDINGS, Binding
+from policy.permits.permissions.roles import BINDINGS, Binding
 from policy.plan.decide import Decision, Verb
 from policy.plan.messages.remedies import field_taken
 from policy.plan.ownership.precedence import unyielding

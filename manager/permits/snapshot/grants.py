@@ -14,10 +14,10 @@ from apis.problems import Blocked, Invalid, Problem
 from apis.values import value_class
 from manager.kube.interfaces import Actor, ClusterReader
 from manager.kube.resources import RBAC_RESOURCES
-from policy.permits.bindings import RbacObjects, resolve_bindings, rows
-from policy.permits.grants import ANYBODY, sort_grants, unresolved
-from policy.permits.indirect_grants import display_name, indirect_grants, needs_live, otherwise
-from policy.permits.roles import ROLES, Binding, Role, RoleKey, laid_over, role_status
+from policy.permits.permissions.bindings import RbacObjects, resolve_bindings, rows
+from policy.permits.permissions.grants import ANYBODY, sort_grants, unresolved
+from policy.permits.permissions.indirect_grants import display_name, indirect_grants, needs_live, otherwise
+from policy.permits.permissions.roles import ROLES, Binding, Role, RoleKey, laid_over, role_status
 
 MOST_ROLES: Final = 100
 """The maximum number of roles that are read for one permit. The permissions of further roles count as unresolved."""

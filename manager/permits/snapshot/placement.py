@@ -18,7 +18,7 @@ from manager.reconcile.planning.plan_context import PlanContext
 from manager.render.documents import LAST_APPLIED, Document, Path
 from policy.account import Accounts
 from policy.accounts_namespace import check_outside
-from policy.permits.refused_kinds import is_copyhold_group, why_refused
+from policy.permits.templates.refused_kinds import is_copyhold_group, why_refused
 from policy.plan.order import distinct
 from policy.plan.placement import KindInfo, Place, check_document, place
 from policy.ssa.masking import is_secret

@@ -12,7 +12,7 @@ from apis.meta import Manifest
 from manager.dryrun.template_outline import outlined
 from manager.permits.validation.permit import check_offered
 from policy.permits.errors import Refused
-from policy.permits.template_roles import UNKNOWN_ROLE, bound_roles
+from policy.permits.templates.template_roles import UNKNOWN_ROLE, bound_roles
 
 _PUBLIC = ("description", "paramSchema", "defaultDuration", "maxDuration", "keepFor", "approvals")
 

@@ -19,9 +19,9 @@ from manager.permits.validation.params import validate
 from manager.permits.validation.template import EVERYWHERE, GLOBAL
 from policy.kube.conditions import ready_of
 from policy.kube.timestamps import format_time, parse_time
-from policy.permits.approvable import check_new, check_reason
+from policy.permits.approval.approvable import check_new, check_reason
+from policy.permits.approval.terms import check_start
 from policy.permits.errors import Refused
-from policy.permits.terms import check_start
 
 
 def spec_of(permit: Manifest) -> ResourcePermitSpec:

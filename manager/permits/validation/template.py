@@ -21,9 +21,9 @@ from manager.permits.validation.params import check_schema
 from manager.render.names import Names
 from manager.render.requests import PermitGroup
 from policy.cel import CelError, regex
-from policy.permits import fail_safe
-from policy.permits.approvals import check_conditions
-from policy.permits.refused_kinds import target_error
+from policy.permits.approval.approvals import check_conditions
+from policy.permits.revocation import fail_safe
+from policy.permits.templates.refused_kinds import target_error
 
 KINDS: dict[str, Kind] = {kind.kind: kind for kind in (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)}
 """The kinds of templates, by name."""

@@ -17,7 +17,7 @@ from manager.permits.validation.template import TemplateOf
 from manager.permits.webhook.lookups import Lookups
 from manager.permits.webhook.review import PermitAdmission
 from manager.render.pool import Renderer
-from policy.permits.trail import Sign
+from policy.permits.audit.trail import Sign
 from policy.platforms import NO_PRESET, Preset
 
 

@@ -8,8 +8,8 @@ from manager.controller.cache import Cache
 from manager.kube.interfaces import Cluster
 from manager.permits.requester import access_review, by_another_authorizer, is_permitted
 from manager.permits.validation.template import KINDS
+from policy.permits.approval.requester import refusal
 from policy.permits.errors import Refused
-from policy.permits.requester import refusal
 
 
 @value_class

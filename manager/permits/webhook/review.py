@@ -1,11 +1,11 @@
 """Handles the AdmissionReviews for permits and permit templates. Any of these requests can be denied. Otherwise:
 
 - CREATE of a permit: `spec.requester` is set to the user that the API server authenticated, and is signed. The user's permission
-to request must not come from another permit (`policy.permits.requester`). A dry run with the annotation
+to request must not come from another permit (`approval.requester`). A dry run with the annotation
   `copyhold.dev/list-templates` returns the templates that the user can request instead.
-- UPDATE of a permit's annotation `copyhold.dev/transition`: the request is authorized and signed (`policy.permits.annotation`).
-- UPDATE of a permit's status: the status becomes the result of `policy.permits.lifecycle.apply_request`. Only the fields that
-  `policy.permits.status_patch` reads are taken from the submitted status.
+- UPDATE of a permit's annotation `copyhold.dev/transition`: the request is authorized and signed (`phases.annotation`).
+- UPDATE of a permit's status: the status becomes the result of `phases.lifecycle.apply_request`. Only the fields that
+  `phases.status_patch` reads are taken from the submitted status.
 - CREATE or UPDATE of a template: the response may carry warnings.
 
 A new and an ended permit get a warning for each other permit that grants the same access. A dry run signs nothing.
@@ -31,14 +31,14 @@ from manager.permits.validation.permit import check_creation, spec_of
 from manager.permits.validation.template import KINDS, Check, TemplateOf, judge, present_spec, warnings
 from manager.permits.webhook.lookups import Lookups
 from policy.kube.timestamps import format_time
-from policy.permits import annotation, restore
-from policy.permits.actors import actor_of
+from policy.permits.approval.actors import actor_of
+from policy.permits.audit.trail import Sign, append, seal_text
 from policy.permits.errors import Refused
-from policy.permits.extension import start_of
-from policy.permits.lifecycle import apply_request
-from policy.permits.overlap import overlap_warnings
-from policy.permits.trail import Sign, append, seal_text
-from policy.permits.transition import Change
+from policy.permits.permissions.overlap import overlap_warnings
+from policy.permits.phases import annotation, restore
+from policy.permits.phases.extension import start_of
+from policy.permits.phases.lifecycle import apply_request
+from policy.permits.phases.transition import Change
 from policy.platforms import NO_PRESET, Preset
 
 REASONS = {400: "BadRequest", 403: "Forbidden", 409: "Conflict", 422: "Invalid"}

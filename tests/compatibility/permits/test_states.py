@@ -12,7 +12,7 @@ from apis.copyhold.resourcepermit import TRANSITION
 from manager.app.inprocess import InProcess, rest
 from manager.permits.controller.context import PermitObserver
 from manager.permits.snapshot.layout import targets_of
-from policy.permits.restore import is_copy
+from policy.permits.phases.restore import is_copy
 from tests.compatibility.folder import Opened, open_archive
 from tests.compatibility.record_data import binding, permit, reaches
 from tests.compatibility.record_permits import ARCHIVE, CONTEXT, GRANTED, STATES, is_recorded, secret, state

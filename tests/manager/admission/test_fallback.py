@@ -14,8 +14,8 @@ from manager.admission.policies import API_VERSION, MUTATING, VALIDATING
 from manager.admission.sync import keep, policies, remove
 from manager.admission.webhooks import NAME, Url, WebhookScope, WebhookSelection
 from manager.app.connect import endpoint
+from manager.client.install.installer import Installed, install
 from manager.embedded.cluster import Embedded
-from manager.install.installer import Installed, install
 from manager.kube.client import ApiCluster
 from manager.transport.client import Client
 from tests.support.api import Manifest

@@ -17,8 +17,8 @@ from manager.admission.serve import serve as served
 from manager.admission.sync import remove
 from manager.admission.webhooks import NAME, PERMITS, TEMPLATES, Place, Service, Url
 from manager.app.connect import endpoint
+from manager.client.install.installer import temporary_install
 from manager.embedded.cluster import Embedded
-from manager.install.installer import temporary_install
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.transport.client import Client

@@ -11,15 +11,15 @@ from apis.intent import Identity
 from apis.kind import EVERY
 from manager.app.publisher import PERIOD, RETRY, Publisher, settings_of
 from manager.cli.plan_sources import PlanSources
+from manager.client.overview.controller_health import read_health
+from manager.client.web.viewer import Viewer
 from manager.controller.controller import Options
 from manager.election.elector import NoElection
 from manager.election.group import ElectionGroup
 from manager.kube.client import ApiCluster
 from manager.kube.published_settings import NAME, reader_roles
-from manager.overview.controller_health import read_health
 from manager.transport.client import Client
 from manager.transport.endpoint import As
-from manager.web.viewer import Viewer
 from policy.account import Accounts, by_family
 from policy.published_settings import AFFECTED_KINDS
 from policy.tenancy import TenantSource

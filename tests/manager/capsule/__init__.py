@@ -1,1 +1,1 @@
-"""Tests of `manager.capsule`."""
+"""Tests of `manager.client.capsule`."""

@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from apis.problems import Invalid
-from manager.capsule.go_templates import translate
+from manager.client.capsule.go_templates import translate
 from manager.render import gogroup
 from manager.render.gotemplate.errors import TemplateError
 from manager.render.gotemplate.template import parse

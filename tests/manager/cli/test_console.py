@@ -45,7 +45,7 @@ def kubeconfig(tmp_path, user: dict, **cluster) -> str:
     ],
 )
 def test_wrong_options_end_the_command_before_it_listens(tmp_path, monkeypatch, arguments, cluster, code, text) -> None:
-    monkeypatch.setattr("manager.web.server.listen", None)
+    monkeypatch.setattr("manager.client.web.server.listen", None)
     result = CliRunner().invoke(console, [*arguments, "--kubeconfig", kubeconfig(tmp_path, {}, **cluster)])
     assert (result.exit_code, text in result.output, "hunter2" in result.output) == (code, True, False), result.output
 

@@ -10,9 +10,9 @@ import yaml
 from click.testing import CliRunner, Result
 
 from manager.cli.commands import main
-from manager.examples import catalog
-from manager.examples.example import setup
-from manager.examples.load import load
+from manager.client.examples import catalog
+from manager.client.examples.example import setup
+from manager.client.examples.load import load
 from tests.support.console import signed_in
 from tests.support.tether import tethered
 from tests.support.timeouts import scaled

@@ -16,10 +16,10 @@ from apis.meta import Manifest
 from apis.stakater import LEGACY, V1
 from manager.cli.commands import main
 from manager.cli.plan_output import document, lines
+from manager.client.inspect.plan import COLLECTED, Planner, plan
+from manager.client.inspect.plan_report import PlanReport, exit_code
 from manager.dryrun.folder import Folder, Found, openapi
 from manager.dryrun.preview import FieldChange, OfflinePreview
-from manager.inspect.plan import COLLECTED, Planner, plan
-from manager.inspect.plan_report import PlanReport, exit_code
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from manager.stakater.families import DROP_IN

@@ -16,9 +16,9 @@ from manager.cli.apply.output import grant_lines, object_lines
 from manager.cli.commands import main
 from manager.cli.plan_output import document, lines
 from manager.cli.plan_output.markdown import comment, failure_comment
+from manager.client.inspect.plan_report import Claims, Omission, PlannedTarget, PlanReport, PlanState, Wait
+from manager.client.inspect.waits import while_cordoned
 from manager.dryrun.preview import FieldChange, Preview
-from manager.inspect.plan_report import Claims, Omission, PlannedTarget, PlanReport, PlanState, Wait
-from manager.inspect.waits import while_cordoned
 from manager.reconcile.planning.plan_context import UnitProblem
 from policy.plan.decide import PRUNES, Decision, Verb
 from policy.rbac.permissions import Permission

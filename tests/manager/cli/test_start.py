@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from manager.cli.common import in_loop
-from manager.inspect.target_previews import progress_bar
+from manager.client.inspect.target_previews import progress_bar
 
 ROOT = Path(__file__).parents[3]
 

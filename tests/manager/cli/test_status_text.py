@@ -7,7 +7,7 @@ import pytest
 
 from manager.cli.status.report import Omission, Report
 from manager.cli.status.text import lines
-from manager.overview.controller_health import ControllerHealth, Health
+from manager.client.overview.controller_health import ControllerHealth, Health
 from manager.transport.agent import VERSION
 from policy.findings.collect import findings
 from tests.policy.findings.test_collect import BROKEN, CASES, NOW, permit, subject

@@ -9,7 +9,7 @@ from rich.console import Console
 
 from manager.cli.commands import main
 from manager.cli.test import Printer
-from manager.examples.runner import ExampleResult, StepResult
+from manager.client.examples.runner import ExampleResult, StepResult
 
 FOLDER = Path(__file__).parents[3] / "examples" / "adopt"
 

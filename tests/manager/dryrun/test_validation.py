@@ -7,11 +7,11 @@ import yaml
 
 from apis.meta import Ref
 from apis.problems import Invalid
+from manager.client.inspect.inputs import check_served
 from manager.dryrun.builtin_kinds import well_known
 from manager.dryrun.folder import Folder, Found, openapi
 from manager.dryrun.preview import no_preview
 from manager.dryrun.validation import Validating
-from manager.inspect.inputs import check_served
 from manager.render.coercion import Schemas
 
 CRD = yaml.safe_load("""

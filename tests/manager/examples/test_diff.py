@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from apis.meta import Manifest
-from manager.examples.diff import difference, field, managers, matches, project
+from manager.client.examples.diff import difference, field, managers, matches, project
 
 VALUES = st.recursive(
     st.none() | st.booleans() | st.integers(-3, 3) | st.text("ab", max_size=2),

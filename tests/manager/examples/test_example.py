@@ -8,8 +8,8 @@ import yaml
 from apis.intent import Family, Identity
 from apis.meta import Model
 from apis.problems import Invalid
-from manager.examples.example import example, script, setup
-from manager.examples.script import (
+from manager.client.examples.example import example, script, setup
+from manager.client.examples.script import (
     Approve,
     ConditionIs,
     Expect,

@@ -6,8 +6,8 @@ import pytest
 
 from apis.intent import Family, Identity
 from apis.problems import Invalid
-from manager.examples import catalog
-from manager.examples.load import load
+from manager.client.examples import catalog
+from manager.client.examples.load import load
 
 OBJECTS = """
 {apiVersion: copyhold.dev/v1alpha1, kind: ResourcePermit, metadata: {name: a, namespace: shop}}

@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from manager.examples.example import example
-from manager.examples.roles import SHIPPED
+from manager.client.examples.example import example
+from manager.client.examples.roles import SHIPPED
 
 ROOT = Path(__file__).parents[3]
 

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from manager.examples.load import example_users, load
+from manager.client.examples.load import example_users, load
 
 FOLDER = str(Path(__file__).parents[3] / "examples" / "permit-two-person")
 

@@ -13,7 +13,7 @@ from apis.meta import Key, Manifest
 from apis.problems import Gone
 from apis.record import Record
 from manager.cli.commands import main
-from manager.inspect.plan import Inventories
+from manager.client.inspect.plan import Inventories
 from tests.support.api import ref
 from tests.support.instances import single, spread, template
 from tests.support.stage import Stage, config_map, group

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from apis.intent import Family
-from manager.inspect.influence import others, with_parameter
+from manager.client.inspect.influence import others, with_parameter
 from policy.kube.goscalars import is_bool, is_float
 from tests.support.instances import template
 

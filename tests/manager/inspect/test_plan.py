@@ -16,10 +16,10 @@ from apis.problems import Blocked, Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from manager.cli.commands import main
 from manager.cli.plan_output import document, lines
+from manager.client.inspect.plan import Planner, plan, select_parents
+from manager.client.inspect.plan_report import COUNTS, PlannedTarget, PlanReport, PlanState, exit_code, summary
 from manager.dryrun.folder import Folder, Found, openapi
 from manager.dryrun.preview import FieldChange, OfflinePreview, Preview
-from manager.inspect.plan import Planner, plan, select_parents
-from manager.inspect.plan_report import COUNTS, PlannedTarget, PlanReport, PlanState, exit_code, summary
 from manager.reconcile.planning.plan_context import UnitProblem
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer

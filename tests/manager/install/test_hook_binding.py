@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from apis.problems import Unavailable
 from manager.cli.commands import main
-from manager.install.hook_binding import bound_to_installation
+from manager.client.install.hook_binding import bound_to_installation
 from manager.kube.client import ApiCluster
 from policy.kube.hook_job import is_hook_binding, is_left_over
 from tests.manager.install.test_uninstall import within

@@ -11,8 +11,8 @@ from apis.kind import NATIVE, kinds
 from apis.meta import Ref
 from apis.problems import Forbidden, Gone, Invalid
 from manager.app.connect import endpoint
+from manager.client.install.installer import Installed, install, remove
 from manager.embedded.cluster import Embedded
-from manager.install.installer import Installed, install, remove
 from manager.kube.client import ApiCluster
 from manager.kube.dynamic import DynamicClient
 from manager.kube.resources import CRDS

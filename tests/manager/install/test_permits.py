@@ -7,7 +7,7 @@ import pytest
 from apis.copyhold.resourcepermit import KIND
 from apis.kind import Parent
 from apis.problems import Forbidden, Unavailable
-from manager.install import permits
+from manager.client.install import permits
 
 
 @pytest.mark.parametrize(("problem", "left"), [(Forbidden("refused"), {"a"}), (Unavailable("no webhook"), {"a", "b"})])

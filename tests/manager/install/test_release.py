@@ -10,7 +10,7 @@ from apis.kind import EVERY, parents
 from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, PROTECTED, TARGET_PREFIX, Manifest
 from apis.problems import Forbidden, Invalid
 from manager.cli.commands import main
-from manager.install.release import Administrator, check_parents, free, parents_of, whoami
+from manager.client.install.release import Administrator, check_parents, free, parents_of, whoami
 from manager.kube.interfaces import Resource
 from manager.kube.restmapper import resolve_kind
 from tests.manager.admission.actors import Bench, field_manager

@@ -3,7 +3,7 @@
 from unittest.mock import AsyncMock
 
 from apis.problems import Expired
-from manager.install.search import search
+from manager.client.install.search import search
 from manager.kube.interfaces import Listing, Resource
 
 CONFIG_MAPS = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True, verbs=frozenset({"list", "patch"}))

@@ -16,9 +16,9 @@ from apis.meta import Manifest
 from apis.reasons import Reason
 from manager.admission.sync import keep as keep_policies
 from manager.cli.commands import main
-from manager.install import uninstall
-from manager.install.release import whoami
-from manager.install.uninstall import Only, UninstallFailure, alive, farewell
+from manager.client.install import uninstall
+from manager.client.install.release import whoami
+from manager.client.install.uninstall import Only, UninstallFailure, alive, farewell
 from manager.kube.client import ApiCluster
 from policy.election.placeholders import PLACEHOLDERS
 from tests.realserver.access import Access

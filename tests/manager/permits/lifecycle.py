@@ -10,11 +10,11 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from apis.meta import Manifest
 from manager.permits.signing import ed25519
 from manager.permits.signing.verify import FindingPart, check
-from policy.permits import manager_steps
-from policy.permits.lifecycle import apply_request
-from policy.permits.snapshot import Snapshot
-from policy.permits.trail import append, seal_text
-from policy.permits.transition import Transition
+from policy.permits.audit.trail import append, seal_text
+from policy.permits.phases import manager_steps
+from policy.permits.phases.lifecycle import apply_request
+from policy.permits.phases.snapshot import Snapshot
+from policy.permits.phases.transition import Transition
 
 START = datetime(2026, 3, 1, 12, 0, 0, tzinfo=UTC)
 UID = "0b3c5a1e-0000-4000-8000-000000000001"

@@ -5,9 +5,9 @@ from unittest.mock import AsyncMock
 import pytest
 
 from manager.app.publisher import settings_of
+from manager.client.permits.identity import comparable
 from manager.controller.controller import Options
-from manager.permit_client.identity import comparable
-from policy.permits.actors import same
+from policy.permits.approval.actors import same
 from policy.platforms import PRESETS
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from apis.problems import Invalid
-from manager.web.fields import fields_of, read_params, start_of
+from manager.client.web.fields import fields_of, read_params, start_of
 
 STRINGS = {"type": "array", "items": {"type": "string"}}
 VERBS = {"type": "array", "items": {"type": "string", "enum": ["get", "list"]}}

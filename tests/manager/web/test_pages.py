@@ -14,16 +14,16 @@ from apis.meta import PAUSE_ROLLOUT
 from apis.problems import Forbidden, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
+from manager.client.overview.controller_health import ControllerHealth, Health
+from manager.client.web import overview, request_form, review, server
+from manager.client.web.page import Page
+from manager.client.web.preview import diff_lines
+from manager.client.web.rendering import breakable, coded, visible
+from manager.client.web.subjects import Subjects
+from manager.client.web.viewer import Found
 from manager.kube.resources import CONFIG_MAPS
-from manager.overview.controller_health import ControllerHealth, Health
-from manager.web import overview, request_form, review, server
-from manager.web.page import Page
-from manager.web.preview import diff_lines
-from manager.web.rendering import breakable, coded, visible
-from manager.web.subjects import Subjects
-from manager.web.viewer import Found
 from policy.inventory import StoredInventory, plan_write
-from policy.permits.conditions import with_ready
+from policy.permits.phases.conditions import with_ready
 from tests.manager.cli.permit.fake_cluster import KEY_ID, NOW, PUBLIC, active, requested
 from tests.support.build import ref
 from tests.support.console import MARKUP
@@ -269,7 +269,7 @@ async def test_only_a_shared_console_offers_to_sign_out(served, monkeypatch, sha
 )
 @pytest.mark.usefixtures("waiting")
 async def test_every_page_shows_the_health_of_the_controller_from_one_read(served, monkeypatch, health, text) -> None:
-    monkeypatch.setattr("manager.web.viewer.read_health", read := AsyncMock(side_effect=[health]))
+    monkeypatch.setattr("manager.client.web.viewer.read_health", read := AsyncMock(side_effect=[health]))
     served.client.headers["Copyhold-Refresh"] = "1"
     for path in ("/overview", "/resources", GRID, "/permits", "/permits/shop/x", "/missing"):
         page = (await served.client.get(path)).text

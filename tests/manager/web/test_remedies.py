@@ -4,10 +4,15 @@ import ast
 import re
 from pathlib import Path
 
-from manager.web.remedies import for_browser
+from manager.client.web.remedies import for_browser
 
 ROOT = Path(__file__).parents[3]
-SOURCES = ("policy/permits/*.py", "manager/permits/[cvw]*/*.py", "manager/permits/s*/*.py", "manager/permit_client/transition.py")
+SOURCES = (
+    "policy/permits/**/*.py",
+    "manager/permits/[cvw]*/*.py",
+    "manager/permits/s*/*.py",
+    "manager/client/permits/transition.py",
+)
 COMMAND = re.compile(r" --[a-z]|`copyhold permit")
 NOT_FOR_THE_USER = (
     "could not check whether another permit",  # a warning of the webhook, which the console does not show

@@ -5,10 +5,10 @@ import ssl
 
 import pytest
 
+from manager.client.web.oidc import Token
+from manager.client.web.sessions import Sessions
 from manager.kube.client import ApiCluster
 from manager.transport.endpoint import Bearer, Endpoint
-from manager.web.oidc import Token
-from manager.web.sessions import Sessions
 from tests.support.timeouts import scaled
 
 

@@ -7,9 +7,9 @@ import pytest
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from policy.permits import lifecycle
 from policy.permits.errors import Refused
-from policy.permits.snapshot import Snapshot
+from policy.permits.phases import lifecycle
+from policy.permits.phases.snapshot import Snapshot
 
 MADE = datetime(2026, 8, 31, 10, tzinfo=UTC)
 NOW = MADE + timedelta(minutes=5)

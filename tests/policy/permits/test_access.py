@@ -3,8 +3,8 @@
 import pytest
 
 from apis.meta import RBAC, Manifest
-from policy.permits.access import access_of, namespaces_of
-from policy.permits.grants import ANYBODY, unresolved
+from policy.permits.permissions.access import access_of, namespaces_of
+from policy.permits.permissions.grants import ANYBODY, unresolved
 
 RULES = {"view": ["pods", "services"], "edit": ["pods", "secrets"]}
 

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from apis.meta import Manifest
-from policy.permits.actors import SYSTEM, actor_of, requester_of, same
+from policy.permits.approval.actors import SYSTEM, actor_of, requester_of, same
 from policy.permits.errors import Refused
 from tests.policy.permits.build import ALICE, permit
 

@@ -8,8 +8,8 @@ import pytest
 from apis.copyhold.permitstatus import Phase
 from apis.copyhold.resourcepermit import TRANSITION
 from apis.meta import Manifest
-from policy.permits.annotation import authorize, parse, pending, perform, signed
 from policy.permits.errors import Refused
+from policy.permits.phases.annotation import authorize, parse, pending, perform, signed
 from tests.policy.permits.build import ALICE, NOW, SUE, TOM, at, in_phase, permit, requested, rules, snapshot
 
 

@@ -7,10 +7,18 @@ import pytest
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.problems import Invalid
-from policy.permits.actors import SYSTEM
-from policy.permits.approvals import check_conditions, check_reviewer, demand, met, needs_grants, recheck, required_approvals
+from policy.permits.approval.actors import SYSTEM
+from policy.permits.approval.approvals import (
+    check_conditions,
+    check_reviewer,
+    demand,
+    met,
+    needs_grants,
+    recheck,
+    required_approvals,
+)
 from policy.permits.errors import Refused
-from policy.permits.lifecycle import auto_approve
+from policy.permits.phases.lifecycle import auto_approve
 from tests.policy.permits.build import (
     ALICE,
     BOT,

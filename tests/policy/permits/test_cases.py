@@ -9,10 +9,10 @@ import pytest
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from policy.permits import lifecycle
+from policy.permits.audit.trail import append, verify
 from policy.permits.errors import Refused
-from policy.permits.schedule import Action, due
-from policy.permits.trail import append, verify
+from policy.permits.phases import lifecycle
+from policy.permits.phases.schedule import Action, due
 from tests.policy.permits.build import (
     ALICE,
     MADE,

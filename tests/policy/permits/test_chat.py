@@ -8,13 +8,13 @@ from typing import Any
 import pytest
 
 from apis.meta import RBAC, Manifest
-from policy.permits import manager_steps
-from policy.permits.chat import chat_lines, is_news
-from policy.permits.chat_grants import SHOWN_GRANTS
-from policy.permits.notification import Notification
-from policy.permits.risks import Risk
-from policy.permits.slack import slack_message
-from policy.permits.summary import summarize
+from policy.permits.notifications.chat import chat_lines, is_news
+from policy.permits.notifications.chat_grants import SHOWN_GRANTS
+from policy.permits.notifications.notification import Notification
+from policy.permits.notifications.slack import slack_message
+from policy.permits.notifications.summary import summarize
+from policy.permits.permissions.risks import Risk
+from policy.permits.phases import manager_steps
 from tests.manager.permits.lifecycle import ALICE, BOB, CAROL, GRANT, MALLORY, Life, snapshot
 
 

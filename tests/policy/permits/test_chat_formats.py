@@ -8,13 +8,13 @@ import pytest
 from pydantic import BaseModel
 
 from apis.meta import Manifest
-from policy.permits.chat import chat_lines
-from policy.permits.chat_text import Line
-from policy.permits.formats import CHATS, Format, body_of
-from policy.permits.google_chat import google_chat_message
-from policy.permits.notification import Event, Notification
-from policy.permits.slack import slack_message
-from policy.permits.teams import teams_message
+from policy.permits.notifications.chat import chat_lines
+from policy.permits.notifications.chat_text import Line
+from policy.permits.notifications.formats import CHATS, Format, body_of
+from policy.permits.notifications.google_chat import google_chat_message
+from policy.permits.notifications.notification import Event, Notification
+from policy.permits.notifications.slack import slack_message
+from policy.permits.notifications.teams import teams_message
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.policy.permits.test_chat import LIVES, notification
 from tests.support.chat_schemas import GoogleChatMessage, SlackMessage, TeamsMessage

@@ -4,10 +4,10 @@ import pytest
 from pydantic import ValidationError
 
 from apis.copyhold.permittemplate import Approvals
-from policy.permits import lifecycle
-from policy.permits.approvable import check_new
+from policy.permits.approval.approvable import check_new
+from policy.permits.approval.terms import objection
 from policy.permits.errors import Refused
-from policy.permits.terms import objection
+from policy.permits.phases import lifecycle
 from tests.policy.permits.build import NOW, SUE, TOM, approved, created, permit, refusal, requested, rules, snapshot, wish
 
 STRICT = {"approvals": rules(requireComment=True)}

@@ -12,10 +12,10 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.kube.conditions import ready_of
 from policy.kube.timestamps import LATEST, parse_time
-from policy.permits import lifecycle
-from policy.permits.actors import SYSTEM
-from policy.permits.conditions import READY_BY_PHASE
+from policy.permits.approval.actors import SYSTEM
 from policy.permits.errors import Refused
+from policy.permits.phases import lifecycle
+from policy.permits.phases.conditions import READY_BY_PHASE
 from tests.policy.permits.build import (
     ALICE,
     NOW,

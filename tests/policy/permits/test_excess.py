@@ -8,14 +8,14 @@ from apis.copyhold.resourcepermit import KIND
 from apis.kind import Parent
 from apis.meta import MANAGED, ORIGIN_PREFIX, RBAC, Key
 from policy.findings.collect import findings
-from policy.permits.excess import excess_of
-from policy.permits.manager_steps import retain
-from policy.permits.outcome import last_entry, overdue_entry
-from policy.permits.period import period_of
-from policy.permits.remains import Query, remaining, search_result
-from policy.permits.schedule import with_active
-from policy.permits.sessions import session_warning
-from policy.permits.widening import widen
+from policy.permits.audit.excess import excess_of
+from policy.permits.audit.period import period_of
+from policy.permits.permissions.widening import widen
+from policy.permits.phases.manager_steps import retain
+from policy.permits.phases.schedule import with_active
+from policy.permits.revocation.outcome import last_entry, overdue_entry
+from policy.permits.revocation.remains import Query, remaining, search_result
+from policy.permits.revocation.sessions import session_warning
 from policy.ssa.origin import origin_value
 from tests.manager.permits.lifecycle import BOB, GRANT, Life
 

@@ -16,8 +16,19 @@ from policy.cel.ext import LIBRARIES
 from policy.cel.optionals import OPTIONAL
 from policy.cel.standard import STANDARD
 from policy.cel.types import DYN
-from policy.permits import grants
-from policy.permits.grants import LARGEST, LIBRARY, MOST, TYPE, allows, amounts_to_all, grant_of, sort_grants, unresolved, visible
+from policy.permits.permissions import grants
+from policy.permits.permissions.grants import (
+    LARGEST,
+    LIBRARY,
+    MOST,
+    TYPE,
+    allows,
+    amounts_to_all,
+    grant_of,
+    sort_grants,
+    unresolved,
+    visible,
+)
 
 ALICE = "User/alice"
 

@@ -7,15 +7,15 @@ import pytest
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import FINALIZER, Manifest
-from policy.permits.approvable import check_approvable, check_reason
-from policy.permits.approvals import met, recheck
+from policy.permits.approval.approvable import check_approvable, check_reason
+from policy.permits.approval.approvals import met, recheck
+from policy.permits.audit.trail import seal_text
 from policy.permits.errors import Refused
-from policy.permits.extension import ended_early, start_of
-from policy.permits.grantees import is_grantee
-from policy.permits.lifecycle import apply_request, begin, expire
-from policy.permits.restore import arrives_as_copy, is_copy
-from policy.permits.snapshot import Snapshot
-from policy.permits.trail import seal_text
+from policy.permits.permissions.grantees import is_grantee
+from policy.permits.phases.extension import ended_early, start_of
+from policy.permits.phases.lifecycle import apply_request, begin, expire
+from policy.permits.phases.restore import arrives_as_copy, is_copy
+from policy.permits.phases.snapshot import Snapshot
 from tests.policy.permits.build import (
     BOT,
     NOW,

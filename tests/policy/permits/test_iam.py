@@ -2,8 +2,8 @@
 
 import pytest
 
-from policy.permits.actors import actor_of, may_be_same, same, why_same
-from policy.permits.offboarding import permits_of
+from policy.permits.approval.actors import actor_of, may_be_same, same, why_same
+from policy.permits.revocation.offboarding import permits_of
 from policy.platforms import NO_PRESET, PRESETS
 
 EKS = PRESETS["eks"]

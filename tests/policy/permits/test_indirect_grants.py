@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from apis.meta import Manifest
-from policy.permits.indirect_grants import IndirectGrant, indirect_grants, needs_live, otherwise
+from policy.permits.permissions.indirect_grants import IndirectGrant, indirect_grants, needs_live, otherwise
 from tests.support.api import ref
 
 PLACE = "solar"

@@ -10,9 +10,9 @@ from hypothesis import strategies as st
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from policy.permits.actors import SYSTEM
+from policy.permits.approval.actors import SYSTEM
 from policy.permits.errors import Refused
-from policy.permits.lifecycle import TRANSITIONS, Change, apply_request
+from policy.permits.phases.lifecycle import TRANSITIONS, Change, apply_request
 from tests.policy.permits.build import (
     ALICE,
     BOT,

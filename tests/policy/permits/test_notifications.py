@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from apis.meta import Manifest
-from policy.permits import delivery
-from policy.permits.delivery import DeliveryResult, Entry, backoff, overflow, result_of, retry_after, sending_order
-from policy.permits.summary import length_of, summarize
+from policy.permits.notifications import delivery
+from policy.permits.notifications.delivery import DeliveryResult, Entry, backoff, overflow, result_of, retry_after, sending_order
+from policy.permits.notifications.summary import length_of, summarize
 from tests.manager.permits.lifecycle import BOB, GRANT, START, Life
 
 

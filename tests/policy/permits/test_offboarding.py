@@ -6,7 +6,7 @@ import pytest
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from policy.permits.offboarding import in_ending_order, may_reach_anybody, other_grants, permits_of
+from policy.permits.revocation.offboarding import in_ending_order, may_reach_anybody, other_grants, permits_of
 from tests.policy.permits.build import ALICE, PODS, SUE
 from tests.policy.permits.test_overlap import one
 

@@ -6,7 +6,7 @@ import pytest
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from policy.permits.overlap import overlap_warnings
+from policy.permits.permissions.overlap import overlap_warnings
 from tests.policy.permits.build import ALICE, NOW, PODS, SECRETS, SUE, in_phase, permit, snapshot
 
 OTHER = {"kind": "GlobalResourcePermitTemplate", "name": "other"}

@@ -5,11 +5,11 @@ from datetime import timedelta
 import pytest
 
 from apis.meta import Manifest
-from policy.permits.extension import ended_early
-from policy.permits.manager_steps import retain
-from policy.permits.outcome import announceable, is_open, last_entry
-from policy.permits.remains import Query, queries, remaining, search_result
-from policy.permits.schedule import with_active
+from policy.permits.phases.extension import ended_early
+from policy.permits.phases.manager_steps import retain
+from policy.permits.phases.schedule import with_active
+from policy.permits.revocation.outcome import announceable, is_open, last_entry
+from policy.permits.revocation.remains import Query, queries, remaining, search_result
 from tests.manager.permits.lifecycle import BOB, GRANT, Life
 
 OLD, NEW = "2026-03-01T11:00:00Z", "2026-03-01T12:10:00Z"

@@ -6,11 +6,11 @@ from typing import Any
 import pytest
 
 from apis.meta import Manifest
-from policy.permits.conditions import with_ready
-from policy.permits.formats import Format
-from policy.permits.notification import Notification
-from policy.permits.reminders import Reminder, continued_by, due_reminder
-from policy.permits.subscription import parse_subscription
+from policy.permits.notifications.formats import Format
+from policy.permits.notifications.notification import Notification
+from policy.permits.notifications.reminders import Reminder, continued_by, due_reminder
+from policy.permits.notifications.subscription import parse_subscription
+from policy.permits.phases.conditions import with_ready
 from tests.manager.permits.lifecycle import BOB, START, Life
 from tests.policy.permits.test_chat import expire, notification, send_back, text
 

@@ -3,7 +3,7 @@
 import pytest
 
 from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, PARENT_PREFIX, Manifest
-from policy.permits.requester import bindings_of, may_request
+from policy.permits.approval.requester import bindings_of, may_request
 from policy.ssa.origin import PERMIT_MANAGER
 from tests.policy.permits.build import ALICE, BOT, UID
 

@@ -5,7 +5,7 @@ import pytest
 from apis.copyhold.globalresourcepermittemplate import KIND as TEMPLATE
 from apis.copyhold.globaltenantresource import KIND as RESOURCE
 from apis.kind import Parent
-from policy.permits.retention import retention_warnings
+from policy.permits.revocation.retention import retention_warnings
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ import pytest
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.permits.errors import Refused
-from policy.permits.lifecycle import apply_request
+from policy.permits.phases.lifecycle import apply_request
 from tests.policy.permits.build import ALICE, BOT, NOW, SECRETS, SUE, TOM, at, permit, refusal, requested, rules, snapshot, wish
 
 # A review.

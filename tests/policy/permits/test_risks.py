@@ -3,8 +3,8 @@
 import pytest
 
 from apis.meta import RBAC
-from policy.permits.grants import unresolved
-from policy.permits.risks import Risk, risks_of, worst_first
+from policy.permits.permissions.grants import unresolved
+from policy.permits.permissions.risks import Risk, risks_of, worst_first
 
 
 @pytest.mark.parametrize(

@@ -8,9 +8,9 @@ from hypothesis import strategies as st
 
 from apis.copyhold.permitstatus import RoleSeen
 from apis.meta import Manifest
-from policy.permits.bindings import BoundRole, RbacObjects, resolve_bindings, rows
-from policy.permits.indirect_grants import IndirectGrant
-from policy.permits.roles import Binding, Role, RoleKey, laid_over, role_status, rules_of, subject, takers
+from policy.permits.permissions.bindings import BoundRole, RbacObjects, resolve_bindings, rows
+from policy.permits.permissions.indirect_grants import IndirectGrant
+from policy.permits.permissions.roles import Binding, Role, RoleKey, laid_over, role_status, rules_of, subject, takers
 from tests.support.api import ref
 
 API = "rbac.authorization.k8s.io/v1"

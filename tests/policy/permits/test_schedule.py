@@ -10,9 +10,9 @@ from hypothesis import strategies as st
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.kube.timestamps import LATEST, format_time, parse_time
-from policy.permits.lifecycle import expire, fail
-from policy.permits.schedule import Action, Due, due, ending, kept_until, seconds_left, standby_delay
-from policy.permits.snapshot import Snapshot
+from policy.permits.phases.lifecycle import expire, fail
+from policy.permits.phases.schedule import Action, Due, due, ending, kept_until, seconds_left, standby_delay
+from policy.permits.phases.snapshot import Snapshot
 from policy.upgrade.permits import is_kept_denial
 from tests.policy.permits.build import MADE, NOW, TOM, active, approved, at, begun, in_phase, permit, requested, rules, snapshot
 

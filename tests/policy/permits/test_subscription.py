@@ -2,9 +2,9 @@
 
 import pytest
 
-from policy.permits.formats import Format
-from policy.permits.notification import Event
-from policy.permits.subscription import InvalidKey, parse_subscription
+from policy.permits.notifications.formats import Format
+from policy.permits.notifications.notification import Event
+from policy.permits.notifications.subscription import InvalidKey, parse_subscription
 from tests.manager.permits.lifecycle import Life
 from tests.policy.permits.test_chat import notification
 

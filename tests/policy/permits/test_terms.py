@@ -4,11 +4,11 @@ import pytest
 
 from apis.meta import Manifest
 from policy.kube.conditions import ready_of
-from policy.permits import lifecycle
-from policy.permits.approvals import check_conditions, recheck
+from policy.permits.approval.approvals import check_conditions, recheck
+from policy.permits.approval.terms import check_automatic, check_start, objection, start_objection
 from policy.permits.errors import Refused
-from policy.permits.terms import check_automatic, check_start, objection, start_objection
-from policy.permits.waiting import while_waiting
+from policy.permits.phases import lifecycle
+from policy.permits.phases.waiting import while_waiting
 from tests.policy.permits.build import (
     ALICE,
     BOT,

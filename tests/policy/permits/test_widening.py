@@ -3,8 +3,8 @@
 import pytest
 
 from apis.meta import Manifest
-from policy.permits.reminders import anchor_of
-from policy.permits.widening import MAX_ENTRIES, gained, widen
+from policy.permits.notifications.reminders import anchor_of
+from policy.permits.permissions.widening import MAX_ENTRIES, gained, widen
 from tests.manager.permits.lifecycle import GRANT, Life
 
 

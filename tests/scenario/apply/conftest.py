@@ -5,7 +5,7 @@ from unittest.mock import patch
 
 import pytest
 
-from manager.apply import following
+from manager.client.apply import following
 from tests.scenario.apply.user import User
 from tests.support import stage as stages
 from tests.support.embedded import beside

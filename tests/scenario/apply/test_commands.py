@@ -9,7 +9,7 @@ import yaml
 
 from apis.meta import REQUEST_RECONCILE, TENANT_LABEL
 from apis.problems import Unavailable
-from manager.apply import checks, writes
+from manager.client.apply import checks, writes
 from tests.scenario.apply.user import User, generated, parent_of, permitted
 from tests.scenario.test_plan_order import labelled, selecting
 from tests.support.api import eventually, ref

@@ -10,7 +10,7 @@ import pytest
 from apis.copyhold.globaltenantresource import KIND
 from apis.kind import Parent
 from apis.meta import REQUEST_RECONCILE, Key
-from manager.apply import following, ordering, requesting
+from manager.client.apply import following, ordering, requesting
 from policy.agenda.requests import HANDLED
 from policy.apply.progress import Outcome, State
 

@@ -10,7 +10,7 @@ import yaml
 from click.testing import CliRunner, Result
 
 from manager.cli.commands import main
-from manager.examples.roles import SHIPPED
+from manager.client.examples.roles import SHIPPED
 from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually, ref
 from tests.support.controller_rbac import NAMESPACE

@@ -6,7 +6,7 @@ from html import unescape
 import pytest
 
 from apis.meta import CONFIRM_PRUNE, PAUSE_ROLLOUT, RESUME_ROLLOUT
-from manager.web import actions, changes
+from manager.client.web import actions, changes
 from policy.ssa.payload import LAST_APPLIED
 from tests.scenario.removal.manifests import CONFIRM, claim, deleted, once, reports
 from tests.scenario.test_status_and_confirm import withdrawn

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 
 from manager.cli.permit.main import permit as permit_command
 from manager.permits.signing.keys import NAME, Keyring
-from policy.permits.trail import hash_of
+from policy.permits.audit.trail import hash_of
 from tests.scenario.permits.tampering import absent, active, as_the_manager, given
 from tests.scenario.permits.test_attacks_on_the_trail import approval
 from tests.scenario.permits.test_notifications import add_receiver, controller, headlines

@@ -12,8 +12,8 @@ KUBERNETES = ("manager/apimachinery/", "manager/embedded/", "policy/cel/")
 """These packages repeat the messages of Kubernetes."""
 
 PARENTS = re.compile(
-    r"policy/(account|tenancy|inventory|record_index|apply/|health/|plan/|rbac/|removal/|rollout/|ssa/)"
-    r"|manager/(admission/|apply/|controller/|dryrun/|inspect/(?!explain)|reconcile/|install/(release|left_behind))"
+    r"policy/(account|tenancy|inventory|record_index|apply/|health/|plan/|rbac/|removal/|rollout/|ssa/|\w+/plan_hooks|upgrade/parents)"
+    r"|manager/(admission/|controller/|dryrun/|reconcile/|client/(apply/|inspect/(?!explain)|install/(release|left_behind)))"
     r"|manager/cli/(apply/|plan|rbac|release)"
 )
 """The files of the controller, of admission, and of the commands plan, apply, rbac and release."""

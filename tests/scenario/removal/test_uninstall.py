@@ -4,7 +4,7 @@ import asyncio
 
 from apis.reasons import Reason
 from manager.cli.common import connect
-from manager.install import uninstall
+from manager.client.install import uninstall
 from tests.scenario.removal.manifests import CONFIRM, confirm, exists, once, reports
 from tests.support.stage import config_map, group
 

@@ -6,10 +6,10 @@ from functools import partial
 import pytest
 
 from apis.meta import PARENT_PREFIX, Key
+from manager.client.install.release import whoami
+from manager.client.install.uninstall import UninstallFailure, keep
 from manager.controller.controller import Controller
 from manager.controller.gc import release
-from manager.install.release import whoami
-from manager.install.uninstall import UninstallFailure, keep
 from tests.realserver.access import Access
 from tests.support.api import Manifest, ref
 from tests.support.real import connect

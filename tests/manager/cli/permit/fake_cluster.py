@@ -18,17 +18,17 @@ from apis.meta import Manifest
 from apis.problems import Forbidden, Problem, Stale
 from manager.cli.commands import main
 from manager.cli.permit.options import Access, program
+from manager.client.permits.session import Session
 from manager.common.frontends import report_retry
 from manager.kube.errors import RequestInfo, problem
 from manager.kube.interfaces import Event, Listing, Resource
-from manager.permit_client.session import Session
 from manager.permits.signing import ed25519
-from policy.permits.conditions import enter_phase
+from policy.permits.audit.trail import append, seal_text
 from policy.permits.errors import Refused
-from policy.permits.lifecycle import apply_request
-from policy.permits.snapshot import Snapshot
-from policy.permits.trail import append, seal_text
-from policy.permits.transition import Transition
+from policy.permits.phases.conditions import enter_phase
+from policy.permits.phases.lifecycle import apply_request
+from policy.permits.phases.snapshot import Snapshot
+from policy.permits.phases.transition import Transition
 
 NOW = datetime(2026, 3, 1, 12, 0, 0, tzinfo=UTC)
 PLACE = "solar-prod"

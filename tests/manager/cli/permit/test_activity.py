@@ -11,9 +11,9 @@ from click.testing import CliRunner, Result
 
 from apis.meta import Manifest
 from manager.cli.commands import main
-from manager.permit_client.activity import access_of, collect
-from manager.permit_client.audit_log import AuditLog
-from policy.permits.audit_event import CREDENTIAL, ISSUED_CREDENTIAL, REASON
+from manager.client.permits.activity import access_of, collect
+from manager.client.permits.audit_log import AuditLog
+from policy.permits.audit.audit_event import CREDENTIAL, ISSUED_CREDENTIAL, REASON
 from tests.support.permits import role_binding
 
 
@@ -138,7 +138,7 @@ def test_a_log_that_does_not_cover_the_permit_is_reported(minutes: tuple[int, ..
 
 
 def test_unreadable_lines_are_counted(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("manager.permit_client.log_entries.LONGEST_ENTRY", 1000)
+    monkeypatch.setattr("manager.client.permits.log_entries.LONGEST_ENTRY", 1000)
     found = report(b"\n\xff{\n" + lines(7, {}, event(user="x"), event(verb="x" * 5000), event()))
     assert (found["log"]["unreadableLines"], len(found["requests"])) == (5, 1)
     assert "the first is line 2 of" in found["warnings"][-1]

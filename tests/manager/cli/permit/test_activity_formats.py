@@ -13,8 +13,8 @@ import yaml
 
 from apis.meta import Manifest
 from apis.problems import Invalid
-from manager.permit_client.audit_log import AuditLog
-from policy.permits.audit_event import REASON
+from manager.client.permits.audit_log import AuditLog
+from policy.permits.audit.audit_event import REASON
 from tests.manager.cli.permit.test_activity import at, event, exported, lines, listed, report
 
 SECRET = {"resource": "secrets", "namespace": "shop", "name": "café"}
@@ -118,7 +118,7 @@ SAVED: dict[str, Callable[[str], bytes]] = {
 @pytest.mark.parametrize("form", FORMS)
 def test_each_export_gives_the_requests_of_the_plain_log(form: str, monkeypatch: pytest.MonkeyPatch) -> None:
     expected = report(lines(*EVENTS))["requests"]
-    monkeypatch.setattr("manager.permit_client.log_files.CHUNK", 7)
+    monkeypatch.setattr("manager.client.permits.log_files.CHUNK", 7)
     for name, save in SAVED.items():
         found = report(save(FORMS[form](EVENTS)))
         assert (found["requests"], found["log"]["unreadableLines"]) == (expected, 0), name
@@ -226,7 +226,7 @@ def test_a_gke_entry_is_linked_by_the_group_that_rbac_names(group: str, count: i
 
 @pytest.mark.parametrize("write", [compact, pretty])
 def test_a_long_batch_may_have_other_keys_first(write: Callable[[object], str], monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("manager.permit_client.log_entries.LONGEST_ENTRY", 5000)
+    monkeypatch.setattr("manager.client.permits.log_entries.LONGEST_ENTRY", 5000)
     results = [[{"field": "@message", "value": compact(each)}] for each in EVENTS * 100]
     batch = {"queryLanguage": "CWLI", "statistics": {"recordsMatched": 300.0}, "results": results, "status": "Complete"}
     Path("log").write_text(write(batch), "utf-8")

@@ -12,7 +12,7 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from manager.permits.export import bundle
 from manager.permits.status import is_recent
-from policy.permits.transition import Transition
+from policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import NOW, PLACE, SYSTEM, Open, active, call, keys, permit, requested, went
 
 EXPIRED = went(active(), Transition(Phase.EXPIRED, SYSTEM, "ExpiredBySystem"))

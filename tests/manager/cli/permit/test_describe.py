@@ -15,7 +15,7 @@ from manager.cli.permit.table import table
 from manager.cli.permit.trail import verdict
 from manager.cli.permit.wait import board, story
 from manager.permits.status import count_approvals, span, time_left
-from policy.permits.transition import Transition
+from policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import KEY_ID, NOW, PUBLIC, SYSTEM, active, permit, requested, went
 
 

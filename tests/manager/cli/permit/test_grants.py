@@ -4,7 +4,7 @@ import pytest
 
 from apis.meta import Manifest
 from manager.cli.permit.grants import line, lines
-from policy.permits.grants import unresolved
+from policy.permits.permissions.grants import unresolved
 
 ALICE = {"subject": "User/alice"}
 CORE = {"apiGroups": [""]}

@@ -8,9 +8,9 @@ import pytest
 
 from apis.meta import Manifest
 from apis.problems import Forbidden, Problem
+from manager.client.permits.client import MAX_NAMESPACES
 from manager.kube.errors import RequestInfo, problem
 from manager.kube.interfaces import Listing, Resource
-from manager.permit_client.client import MAX_NAMESPACES
 from tests.manager.cli.permit.fake_cluster import PLACE, FakeCluster, Open, call, requested
 
 Bind = Callable[[Sequence[str], Sequence[str] | None], None]

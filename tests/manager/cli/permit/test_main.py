@@ -16,7 +16,7 @@ from apis.meta import Manifest
 from apis.problems import Forbidden
 from manager.cli.permit import request
 from manager.cli.permit.main import permit as group
-from policy.permits.transition import Transition
+from policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
     ALICE,
     KEY_ID,

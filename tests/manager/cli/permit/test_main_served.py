@@ -15,8 +15,8 @@ from apis.copyhold.permitstatus import Phase
 from apis.kind import Kind
 from apis.meta import PARENT_EXTRA, Manifest
 from manager.cli.commands import main
-from policy.permits.trail import seal_text
-from policy.permits.transition import Transition
+from policy.permits.audit.trail import seal_text
+from policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import ALICE, SYSTEM, keys, requested, sign, template, went
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref

@@ -12,8 +12,8 @@ from apis.meta import Manifest
 from apis.problems import Unavailable
 from manager.cli import common
 from manager.cli.permit import offboard
-from policy.permits.conditions import with_ready
-from policy.permits.transition import Transition
+from policy.permits.phases.conditions import with_ready
+from policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import GRANTS, NOW, PLACE, SYSTEM, FakeCluster, Open, active, call, requested, went
 from tests.manager.cli.permit.test_self_service import CAROL, named
 

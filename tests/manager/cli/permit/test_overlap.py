@@ -9,7 +9,7 @@ from apis.meta import Manifest
 from apis.problems import Forbidden
 from manager.cli.permit import options
 from manager.cli.permit.main import permit as plugin
-from manager.permit_client import overlap
+from manager.client.permits import overlap
 from tests.manager.cli.permit.fake_cluster import NOW, PLACE, FakeCluster, Open, active, call, permit, requested, template
 from tests.manager.cli.permit.test_self_service import named
 

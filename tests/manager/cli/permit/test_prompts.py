@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from manager.cli.permit.prompts import missing, names, parse_assignments
-from manager.permit_client.parameters import InvalidValue, SchemaProperty, format_value, parameters, parse_value
+from manager.client.permits.parameters import InvalidValue, SchemaProperty, format_value, parameters, parse_value
 
 SCHEMA = {
     "type": "object",

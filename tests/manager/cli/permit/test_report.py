@@ -11,11 +11,11 @@ from rich.cells import cell_len
 from apis.meta import Manifest
 from manager.cli.permit.describe import whole
 from manager.cli.permit.table import table
-from manager.permit_client.report import Checker
+from manager.client.permits.report import Checker
 from manager.permits.export import bundle
 from manager.permits.signing import ed25519
-from policy.permits import manager_steps
-from policy.permits.report import row_of
+from policy.permits.audit.report import row_of
+from policy.permits.phases import manager_steps
 from tests.manager.cli.permit.fake_cluster import Open, call, keys
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.policy.permits.test_excess import widened

@@ -13,10 +13,10 @@ from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Problem, Unavailable
 from apis.reasons import Reason
 from manager.cli.permit import request
+from manager.client.permits import transition
 from manager.kube.interfaces import Event
-from manager.permit_client import transition
-from policy.permits.conditions import with_ready
-from policy.permits.transition import Transition
+from policy.permits.phases.conditions import with_ready
+from policy.permits.phases.transition import Transition
 from tests.manager.cli.permit.fake_cluster import (
     ALICE,
     NOW,

@@ -18,7 +18,7 @@ from manager.permits.controller.leftovers import LEFTOVERS, RBAC_KINDS, RETRY_DE
 from manager.reconcile.planning.live import resource_of
 from policy.account import Accounts
 from policy.kube.velero import RESTORE_LABEL
-from policy.permits.schedule import standby_delay
+from policy.permits.phases.schedule import standby_delay
 from tests.support.build import ME, OTHER, parent, policy, want
 from tests.support.pruning import ACCOUNT, BINDING, CONTROLLER, ENDED, LATER, MAP, TERMINATING, Scene, permit
 

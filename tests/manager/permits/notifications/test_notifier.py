@@ -22,8 +22,8 @@ from manager.permits.notifications.outbox import REJECTED_LABEL, Outbox
 from manager.permits.signing.keys import Keyring
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
-from policy.permits import delivery
-from policy.permits.formats import CHATS
+from policy.permits.notifications import delivery
+from policy.permits.notifications.formats import CHATS
 from tests.manager.permits.lifecycle import BOB, Life
 from tests.realserver.access import Access
 from tests.support.api import Api, ref

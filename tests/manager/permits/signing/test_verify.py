@@ -13,10 +13,10 @@ from apis.copyhold.permitstatus import Phase
 from apis.kind import Kind
 from apis.meta import PARENT_EXTRA, Manifest
 from manager.permits.signing.verify import FindingPart, check, key_ids
-from policy.permits import manager_steps
+from policy.permits.audit.trail import hash_of, head
+from policy.permits.phases import manager_steps
+from policy.permits.phases.snapshot import Snapshot
 from policy.permits.reasons import TransitionReason
-from policy.permits.snapshot import Snapshot
-from policy.permits.trail import hash_of, head
 from tests.manager.permits.lifecycle import ALICE, BOB, CAROL, MALLORY, Life, snapshot
 from tests.support.api import Api
 

@@ -24,7 +24,7 @@ from manager.permits.snapshot import grants as snapshot_grants
 from manager.permits.snapshot.grants import resolve
 from manager.transport.client import Client
 from manager.transport.endpoint import Bearer, Endpoint
-from policy.permits.grants import allows
+from policy.permits.permissions.grants import allows
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
 

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from apis.meta import Manifest
-from manager.permit_client.terms import terms
+from manager.client.permits.terms import terms
 from manager.permits.validation.offers import LARGEST, offers
 from tests.manager.permits.templates import TARGET, local, ready
 

@@ -16,9 +16,9 @@ from manager.kube.client import ApiCluster
 from manager.permits.signing.keys import Keyring
 from manager.permits.webhook.handlers import handlers
 from manager.transport.client import Client
-from policy.permits.lifecycle import Transition, await_review, create, fail
-from policy.permits.snapshot import Snapshot
-from policy.permits.trail import append, seal_text, verify
+from policy.permits.audit.trail import append, seal_text, verify
+from policy.permits.phases.lifecycle import Transition, await_review, create, fail
+from policy.permits.phases.snapshot import Snapshot
 from tests.realserver.access import Access
 from tests.support.admission import judging, ours
 from tests.support.api import Api, Manifest, Reply, eventually, ref

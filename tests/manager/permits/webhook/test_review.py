@@ -19,11 +19,11 @@ from apis.problems import Invalid, Unavailable
 from manager.permits.signing import ed25519
 from manager.permits.validation.template import KINDS, UNNAMED
 from manager.permits.webhook.review import PermitAdmission
-from policy.permits.actors import actor_of
+from policy.permits.approval.actors import actor_of
+from policy.permits.audit.trail import append, head, seal_text, verify
 from policy.permits.errors import Refused
-from policy.permits.lifecycle import apply_request, await_review, create
-from policy.permits.snapshot import Snapshot
-from policy.permits.trail import append, head, seal_text, verify
+from policy.permits.phases.lifecycle import apply_request, await_review, create
+from policy.permits.phases.snapshot import Snapshot
 from tests.manager.permits.templates import GLOBAL, LOCAL, everywhere, local, ready
 
 NOW = datetime(2026, 8, 31, 10, tzinfo=UTC)

@@ -19,9 +19,9 @@ from apis.meta import PARENT_EXTRA
 from apis.problems import Invalid
 from manager.admission.webhooks import PERMITS, TEMPLATES
 from manager.permits.webhook.review import PermitAdmission
-from policy.permits.lifecycle import await_review, create
-from policy.permits.snapshot import Snapshot
-from policy.permits.trail import append, seal_text, verify
+from policy.permits.audit.trail import append, seal_text, verify
+from policy.permits.phases.lifecycle import await_review, create
+from policy.permits.phases.snapshot import Snapshot
 from tests.manager.permits.templates import LOCAL, local, ready
 from tests.support.admission import ThreadedWebhook, asked, ours, outside
 from tests.support.api import Api, Manifest, ref

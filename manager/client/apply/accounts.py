@@ -1,0 +1,138 @@
+"""Checks the ServiceAccounts of a change: no team can use those of the platform, and no permit loses its runner."""
+
+from collections.abc import Sequence
+
+from apis.copyhold import globalresourcepermittemplate, globaltenantresource, resourcepermit
+from apis.copyhold.permitstatus import Phase
+from apis.kind import Parent
+from apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, Manifest, text_at
+from apis.problems import Blocked, Forbidden
+from apis.reasons import Reason
+from manager.client.apply.session import Session
+from manager.client.apply.writes import Write
+from manager.client.inspect.gathering import gather, objects_of
+from manager.client.inspect.planner import Planner
+from manager.dryrun.user_reads import Unreadable
+from manager.kube.permissions import review_status
+from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
+from policy.account import account_field, named_account
+from policy.accounts_namespace import namespace_manifest, refusal
+from policy.plan.messages.failures import some
+
+_WRITES_PARENTS = [
+    {"verb": "patch", "group": GROUP, "resource": kind.plural}
+    for kind in (globaltenantresource.KIND, globalresourcepermittemplate.KIND)
+]
+
+
+async def check_new_accounts(session: Session, planner: Planner, parents: Sequence[Parent]) -> None:
+    """Raise Blocked if a cluster-scoped parent would get a new ServiceAccount in a Tenant's namespace."""
+    new = {}
+    for parent in parents:
+        account = named_account(parent)
+        if account is not None and account.namespace != ACCOUNTS_NAMESPACE:
+            live = await session.read(parent)
+            if live is None or named_account(live) != account:
+                new[account] = parent
+    if not new:
+        return
+    # The plan names the omissions.
+    world = (await gather(planner.reader, planner.tenants, lambda _omission: None, planner.platform)).tenancy
+    for account, parent in new.items():
+        if world.unknown or account.namespace in world.owner:
+            whose = "may belong to a Tenant" if world.unknown else f"belongs to Tenant {world.owner[account.namespace]}"
+            fault = f"namespace {account.namespace} {whose}, whose users could use ServiceAccount {account.name}"
+            remedy = f"use the namespace {ACCOUNTS_NAMESPACE}, which is the default, or add --force"
+            raise Blocked(Reason.ACCOUNT_REFUSED, f"{parent}: spec.{account_field(parent)}: {fault}: {remedy}")
+
+
+async def check_runners(session: Session, parents: Sequence[Parent]) -> None:
+    """Raise Blocked if the roles of a permit template would move to another ServiceAccount while its permits need them."""
+    for template in (each for each in parents if each.kind.lower is None):
+        live = await session.read(template)
+        if live is not None and _runner(live) != _runner(template):
+            await check_unused(session, template, "the permissions of the present spec.impersonation")
+
+
+def _runner(template: Parent) -> object:
+    return named_account(template) or text_at(template.object, "spec", "impersonation", "name")
+
+
+async def check_unused(session: Session, template: Parent, what: str) -> None:
+    """Raise Blocked while a permit has targets, which it deletes with the roles of its template."""
+    permits = []
+    for manifest in await objects_of(session.planner_for([template]).reader, resourcepermit.KIND):
+        permit = Parent(resourcepermit.KIND, manifest)
+        kind, name = (text_at(manifest, "spec", "template", field) for field in ("kind", "name"))
+        uses_it = (kind, name) == (template.kind.kind, template.name) and template.namespace in ("", permit.namespace)
+        if uses_it and any(not record.gone for record in (await session.records(permit)).values()):
+            permits.append(permit)
+    if not permits:
+        return
+
+    first, *others = permits
+    argument = f"{first.name} -n {first.namespace}"
+    remedy = f"wait for its end, or run `copyhold permit expire {argument}`"
+    if first.status.get("phase") == Phase.EXPIRED:
+        remedy = f"it has ended, and `copyhold permit show {argument}` says why its targets remain"
+    also = f"; the same applies to {some([f'{each.namespace}/{each.name}' for each in others], 10)}" if others else ""
+    raise Blocked(Reason.ACTIVE, f"{template}: {first} still needs {what}: {remedy}{also}")
+
+
+async def namespace_writes(planner: Planner, accounts: Sequence[Write]) -> list[Write]:
+    """The creation of the platform's namespace, if it is missing and one of these new ServiceAccounts needs it."""
+    is_needed = any(write.key.namespace == ACCOUNTS_NAMESPACE for write in accounts)
+    if is_needed and await planner.reader.get(NAMESPACES, "", ACCOUNTS_NAMESPACE, metadata=True) is None:
+        return [Write(NAMESPACES, namespace_manifest(), None)]
+    return []
+
+
+async def check_users(session: Session, names: Sequence[str]) -> list[str]:
+    """Raise Blocked if a RoleBinding lets a team use these ServiceAccounts of the platform's namespace. Returns warnings.
+
+    A team that has created the namespace before Copyhold guarded its name could also set its label.
+    """
+    if not names:
+        return []
+    try:
+        for binding in (await session.planner.reader.list(RBAC_RESOURCES["RoleBinding"], ACCOUNTS_NAMESPACE)).items:
+            for subject in binding.get("subjects") or ():
+                if await _is_team(session, subject, names):
+                    user = f"{subject['kind']} {subject['name']}"
+                    cause = f"RoleBinding {binding['metadata']['name']} lets {user} use them, who may not write parents"
+                    raise refusal(cause, "delete that binding, or add --force")
+    except (Forbidden, Unreadable):
+        lack = "you may not list its RoleBindings, or create SubjectAccessReviews"
+        return [f"the command has not checked who can use the ServiceAccounts in {ACCOUNTS_NAMESPACE}, because {lack}"]
+    return []
+
+
+async def _is_team(session: Session, subject: Manifest, names: Sequence[str]) -> bool:
+    if subject["kind"] == "Group":
+        identity: Manifest = {"groups": [subject["name"]]}
+    elif subject["kind"] == "User":
+        identity = {"user": subject["name"]}
+    elif subject.get("namespace", ACCOUNTS_NAMESPACE) != ACCOUNTS_NAMESPACE:
+        identity = {"user": f"system:serviceaccount:{subject['namespace']}:{subject['name']}"}
+    else:
+        return False
+
+    async def has_any(permissions: Sequence[Manifest]) -> bool:
+        for attributes in permissions:
+            if (await review_status(session.cluster, identity | {"resourceAttributes": attributes})).get("allowed"):
+                return True
+        return False
+
+    return not await has_any(_WRITES_PARENTS) and await has_any(_ways_to_use(names))
+
+
+def _ways_to_use(names: Sequence[str]) -> list[Manifest]:
+    """The permissions with which a user can act as one of these ServiceAccounts."""
+    ways: list[Manifest] = [
+        {"verb": "create", "resource": "pods"},
+        {"verb": "create", "resource": "secrets"},
+        {"verb": "create", "group": RBAC, "resource": "rolebindings"},
+        *({"verb": "impersonate", "resource": "serviceaccounts", "name": name} for name in names),
+        *({"verb": "create", "resource": "serviceaccounts", "subresource": "token", "name": name} for name in names),
+    ]
+    return [way | {"namespace": ACCOUNTS_NAMESPACE} for way in ways]

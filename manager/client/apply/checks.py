@@ -1,0 +1,97 @@
+"""Finds the writes that would be refused or undone, before the first one is sent."""
+
+from collections.abc import Sequence
+
+from apis.kind import Parent, find
+from apis.meta import Key
+from apis.problems import Blocked, Forbidden, Gone, Invalid
+from apis.reasons import Reason
+from manager.client.apply.writes import Write, send
+from manager.kube.interfaces import Cluster, Resource
+from manager.kube.permissions import REVIEW, is_allowed
+from manager.kube.resources import RBAC_RESOURCES
+from policy.apply.field_managers import deploying_tool
+from policy.apply.grants import Objects, is_elsewhere, role_of
+from policy.rbac.permissions import BINDINGS, Permission, permissions_of
+
+
+def check_tools(objects: Objects) -> None:
+    """Raise Blocked if Flux, Argo CD or Helm manages one of these live objects."""
+    for key, live in objects.items():
+        if tool := deploying_tool(live):
+            remedy = f"make the change in the source from which {tool} deploys it, or add --force"
+            raise Blocked(Reason.FOREIGN, f"{key} is managed by {tool}, which would undo the change: {remedy}")
+
+
+def check_role_tools(roles: Objects) -> None:
+    """Like `check_tools`, for generated objects. A team can give those in its namespaces any field manager."""
+    check_tools({key: live for key, live in roles.items() if not is_elsewhere(key)})
+
+
+async def may_write(cluster: Cluster, write: Write) -> bool:
+    """Whether the user may patch an existing object, and no other tool deploys it."""
+    key = write.key
+    permission = Permission(key.namespace, key.group, write.resource.plural, key.name, "patch")
+    return not deploying_tool(write.live or {"metadata": {}}) and await _has(cluster, permission)
+
+
+async def check_verb(cluster: Cluster, verb: str, resource: Resource, key: Key) -> None:
+    """Raise Forbidden unless the user may do this."""
+    if not await _has(cluster, Permission(key.namespace, key.group, resource.plural, key.name, verb)):
+        raise Forbidden(f"you may not {verb} {key}: ask an administrator to run the command")
+
+
+async def check_grants(cluster: Cluster, writes: Sequence[Write], roles: Objects) -> None:
+    """Raise Forbidden unless the user may write these roles and bindings. A binding has no dry run before its role exists."""
+    known = set[Permission]()
+    for write in writes:
+        key = write.key
+        for verb in ("patch",) if write.live else ("create", "patch"):
+            await check_verb(cluster, verb, write.resource, key)
+        role, verb = (role_of(key, write.manifest), "bind") if key[:2] in BINDINGS else (key, "escalate")
+        if await _has(cluster, Permission(key.namespace, key.group, RBAC_RESOURCES[role.kind].plural, role.name, verb)):
+            continue
+        for permission in sorted(permissions_of(roles[role], key.namespace) - known):
+            if not await _has(cluster, permission):
+                fault = f"you may not grant {permission}, because you lack that permission"
+                raise Forbidden(f"{key}: {fault}: ask an administrator to run the command")
+            known.add(permission)
+
+
+async def _has(cluster: Cluster, permission: Permission) -> bool:
+    if permission.resource.startswith("/"):
+        spec = {"nonResourceAttributes": {"path": permission.resource, "verb": permission.verb}}
+        review = await cluster.create(REVIEW, "", {"apiVersion": REVIEW.api_version, "kind": REVIEW.kind, "spec": spec})
+        return bool(review["status"].get("allowed"))
+    resource, _, subresource = permission.resource.partition("/")
+    return await is_allowed(cluster, permission._asdict() | {"resource": resource, "subresource": subresource})
+
+
+async def check_writes(cluster: Cluster, writes: Sequence[Write]) -> None:
+    """Send each write as a dry run, unless it needs an object that an earlier write creates. Raises API errors."""
+    new = {write.key for write in writes if write.live is None}
+    for write in writes:
+        key = write.key
+        needed = {Key("", "Namespace", "", key.namespace), role_of(key, write.manifest), definition_of(write.resource)}
+        if new & (needed | _templates_of(write)):
+            await check_verb(cluster, "patch" if write.live else "create", write.resource, key)
+            continue
+        try:
+            await send(cluster, write, dry_run=True)
+        except Gone as problem:
+            if problem.what != "namespace":
+                raise
+            remedy = f"run `kubectl create namespace {key.namespace}`"
+            raise Invalid(Reason.INVALID, f"{key}: its namespace does not exist: {remedy}") from problem
+
+
+def _templates_of(write: Write) -> set[Key]:
+    """The Template of an instance, which admission requires."""
+    kind = find(write.key.group, write.key.kind)
+    template = kind and Parent(kind, write.manifest).template
+    return {template.key} if template else set()
+
+
+def definition_of(resource: Resource) -> Key:
+    """The key that the CRD of a kind would have."""
+    return Key("apiextensions.k8s.io", "CustomResourceDefinition", "", f"{resource.plural}.{resource.group}")

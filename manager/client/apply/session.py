@@ -1,0 +1,82 @@
+"""The cluster as the user of a command sees it."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+from apis.kind import Parent
+from apis.meta import Key
+from apis.reasons import Reason
+from apis.record import Record
+from apis.values import value_class
+from manager.client.apply.readers import UserView
+from manager.client.inspect.claims import with_claims
+from manager.client.inspect.effects import only_effects
+from manager.client.inspect.order_risks import with_order_risks
+from manager.client.inspect.plan import plan
+from manager.client.inspect.plan_report import Omission, OrderRisk, PlanReport
+from manager.client.inspect.planner import Planner
+from manager.controller.cache import Cache
+from manager.controller.inventories import Inventories
+from manager.dryrun.folder import Folder, openapi
+from manager.dryrun.overlay import Overlay
+from manager.kube.client import ApiCluster
+from manager.render.coercion import Schemas
+from policy.apply.field_managers import after_apply
+
+
+@value_class
+class Session:
+    """A connection, and a planner that has the controller's settings."""
+
+    cluster: ApiCluster
+    planner: Planner
+
+    @property
+    def server(self) -> str:
+        """The host of the API server."""
+        return self.cluster.client.endpoint.host
+
+    def planner_for(self, parents: Sequence[Parent], files: Folder | None = None) -> Planner:
+        """The planner for the cluster with these files. Namespaced parents need no cluster-wide permission."""
+        files = files or Folder()
+        homes = {parent.namespace for parent in parents}
+        reader = UserView(Overlay(self.cluster, files, self.planner.listed, after_apply), () if "" in homes else homes)
+        return replace(self.planner, reader=reader, schemas=Schemas(self.cluster.get_raw, fallback=Schemas(openapi(files))))
+
+    async def read(self, parent: Parent) -> Parent | None:
+        """The current version of a parent or permit template."""
+        resource = await self.cluster.resource(parent.kind.api_version, parent.kind.kind)
+        found = await self.planner.reader.get(resource, parent.namespace, parent.name)
+        return None if found is None else Parent(parent.kind, found)
+
+    async def records(self, parent: Parent) -> Mapping[Key, Record]:
+        """The inventory. Raises a Problem if it cannot be read."""
+        return await Inventories(self.planner.reader, Cache()).of(parent) if parent.kind.lower else {}
+
+
+@value_class
+class Forecast:
+    """The plans of the given parents, and what the change causes in others. `unknown` has those whose Tenant cannot be read."""
+
+    reports: Sequence[PlanReport]
+    omissions: Sequence[Omission]
+    unknown: Sequence[PlanReport]
+    risks: Sequence[tuple[Parent, OrderRisk]]  # they are not in `reports`, because the command avoids them
+
+
+async def forecast(planner: Planner, parents: Sequence[Parent], before: Planner) -> Forecast:
+    """Plan all parents, because one can copy or inherit the targets of another. `before` reads the unchanged cluster."""
+    omissions: list[Omission] = []
+    keys = {parent.ref.key for parent in parents}
+    planner = replace(planner, omit=omissions.append)
+    planned = await with_order_risks(planner, await plan(planner))
+    risks = [(report.parent, risk) for report in planned for risk in report.risks]
+    effects = await only_effects([replace(each, risks=()) for each in planned], keys, replace(before, omit=omissions.append))
+    reports, unknown = [], []
+    for report in await with_claims(planner, effects):
+        if report.problem is not None and report.problem.reason == Reason.TENANTS_UNKNOWN and report.parent.ref.key in keys:
+            unknown.append(report)
+        else:
+            reports.append(report)
+    is_local = all(parent.namespace for parent in parents)  # a tenant is not meant to read the platform's kinds
+    return Forecast(reports, () if is_local else list(dict.fromkeys(omissions)), unknown, risks)

@@ -1,0 +1,372 @@
+"""Runs an example: creates its objects, runs its steps beside an in-process controller, and cleans up.
+
+The example does not run if one of its objects exists already, unless `keep` is set. Only its own objects are reconciled, and
+admission covers only its namespaces. Cleanup also runs after a failure, and reports what it could not delete.
+"""
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from contextlib import AsyncExitStack, suppress
+from dataclasses import dataclass, field
+from datetime import UTC, datetime, timedelta
+from functools import partial
+from secrets import token_hex
+from time import monotonic
+
+from apis.copyhold.duration import seconds
+from apis.intent import Family, Identity
+from apis.kind import find
+from apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref
+from apis.problems import Blocked, Gone, Invalid, Problem
+from apis.reasons import Reason
+from apis.values import value_class
+from manager.admission.serve import Serving
+from manager.admission.webhooks import WebhookScope
+from manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
+from manager.app.local_webhook import LOOPBACK, LocalWebhook, wait_for_webhook
+from manager.client.examples.ask import ask
+from manager.client.examples.capsule import admitted, with_tenants_first
+from manager.client.examples.checker import ExampleChecker
+from manager.client.examples.elector import ExampleElector
+from manager.client.examples.example import CLUSTER, Example
+from manager.client.examples.script import Expect, ScriptStep
+from manager.client.install.installer import install, temporary_install
+from manager.client.install.uninstall import managers
+from manager.controller.cache import Cache
+from manager.controller.controller import Options
+from manager.kube.client import ApiCluster
+from manager.kube.dynamic import RETRY_INTERVAL, RETRY_TIMEOUT, DynamicClient, with_retries
+from manager.render.helm.charts import Charts
+from manager.render.wire import TEMPLATE_STEPS
+from manager.transport.client import Client
+from manager.transport.endpoint import Endpoint
+from policy.account import Accounts
+from policy.chart_addresses import Network
+from policy.tenancy import TenantSource
+
+AGES = timedelta(days=36500)
+"""A time that is longer than the retention of any permit."""
+
+
+@value_class
+class StepResult:
+    """The result of a step. `failure` is its error message, or empty on success. The steps after a failure are skipped."""
+
+    title: str
+    seconds: float = 0.0
+    failure: str = ""
+    skipped: bool = False
+
+
+@value_class
+class ExampleResult:
+    """The results of an example's steps, including the setup and the cleanup."""
+
+    name: str
+    title: str
+    steps: tuple[StepResult, ...]
+
+    @property
+    def failed(self) -> bool:
+        """True when a step failed."""
+        return any(step.failure for step in self.steps)
+
+    @property
+    def seconds(self) -> float:
+        """The total duration."""
+        return sum(step.seconds for step in self.steps)
+
+
+@value_class
+class StepObserver:
+    """Callbacks for progress. `begins` receives the step's number (from 1), the number of steps and the title."""
+
+    begins: Callable[[int, int, str], None] = lambda _number, _of, _title: None
+    ends: Callable[[StepResult], None] = lambda _result: None
+
+
+@value_class
+class RunOptions:
+    """The options for running an example. `keep` accepts existing objects, and skips the cleanup.
+
+    The cleanup waits `leaving` seconds for the deletion of the parents, and as long again for the other objects. Deleting a
+    namespace takes about six seconds, or minutes on a busy cluster.
+    """
+
+    keep: bool = False
+    default_account: Identity | None = None
+    namespace: str = "copyhold-system"  # the controller's namespace
+    admission: Serving = LOOPBACK  # the address at which the API server calls the webhooks
+    accounts: Mapping[Family, Identity] = field(default_factory=dict)  # for Templates; they override those of the example
+    helm: tuple[str, ...] = ()
+    chart_addresses: tuple[Network, ...] = ()
+    allow_chart_digest_mismatch: bool = False
+    warn: Callable[[str], None] | None = None  # receives each warning of the API server once
+    leaving: float = field(kw_only=True)
+    max_template_steps: int = field(default=TEMPLATE_STEPS, kw_only=True)
+    tenants: TenantSource | None = field(default=None, kw_only=True)  # None uses the example's setting
+
+    def options(self, example: Example) -> Options:
+        """The controller's options for an example."""
+        accounts = Accounts(self.default_account, self.namespace, families={**example.accounts, **self.accounts})
+        return Options(accounts, families=example.families, tenants=self.tenants or example.script.tenants)
+
+
+async def run(
+    example: Example, endpoint: Endpoint, run_options: RunOptions, progress: StepObserver | None = None
+) -> ExampleResult:
+    """Run an example on the cluster behind `endpoint`. An error of the cluster fails the current step."""
+    runner = _Runner(example, endpoint, run_options, progress or StepObserver())
+    await runner.run()
+    return ExampleResult(example.setup.name, example.title, tuple(runner.results))
+
+
+@dataclass
+class _Runner:
+    example: Example
+    endpoint: Endpoint
+    run_options: RunOptions
+    progress: StepObserver
+    results: list[StepResult] = field(default_factory=list)
+    made: dict[Key, Ref] = field(default_factory=dict)
+    stack: AsyncExitStack = field(default_factory=AsyncExitStack)
+    clock: OffsetClock = field(default_factory=OffsetClock)
+
+    async def run(self) -> None:
+        async with self.stack:
+            try:
+                await self._step("set up the cluster, the controller and the parents", self._set_up)
+                for number, step in enumerate(self.example.script.steps):
+                    await self._next(title(self.example, number), number, step)
+            finally:  # also clean up after Ctrl-C
+                if not self.run_options.keep:
+                    await self._end()
+
+    async def _next(self, title: str, number: int, step: ScriptStep) -> None:
+        if any(result.failure for result in self.results):
+            self.results.append(StepResult(title, skipped=True))
+        else:
+            await self._step(title, lambda: self._run_step(number, step))
+
+    async def _end(self) -> None:
+        if self.made:
+            await self._step("clean up the parents and the other objects", self._clean_up)
+        await self._step("remove the CRDs and policies that the test installed", self.stack.aclose)
+
+    async def _step(self, title: str, work: Callable[[], Awaitable[str | None]]) -> None:
+        self.progress.begins(len(self.results) + 1, len(self.example.script.steps) + 3, title)
+        started = monotonic()
+        try:
+            failure = await work() or ""
+        except Problem as problem:
+            failure = str(problem)
+        result = StepResult(title, monotonic() - started, failure)
+        self.results.append(result)
+        self.progress.ends(result)
+
+    # The setup.
+
+    async def _set_up(self) -> None:
+        client = Client(self.endpoint)
+        self.stack.push_async_callback(client.close, 1.0)
+        self.cluster = ApiCluster(client, warn=self.run_options.warn)
+        self.client = DynamicClient(self.cluster)
+        options = self.run_options.options(self.example)
+        self.capsule = options.tenants is TenantSource.CAPSULE
+        namespace, allowed = self.run_options.namespace, options.accounts.nameable
+        if self.run_options.keep:
+            await install(self.cluster, namespace=namespace, allowed=allowed, families=self.example.families)
+        else:
+            kinds = temporary_install(self.cluster, namespace=namespace, allowed=allowed, families=self.example.families)
+            await self.stack.enter_async_context(kinds)
+            await self._check_cluster_unused()
+        elector = ExampleElector(self.example.makes())
+        webhook = await self._webhook() if self.example.admitted else None
+        charts = Charts(
+            self.run_options.helm,
+            allowed=self.run_options.chart_addresses,
+            allow_digest_mismatch=self.run_options.allow_chart_digest_mismatch,
+        )
+        self.stack.push_async_callback(charts.close)
+        steps = self.run_options.max_template_steps
+        wiring = Wiring(
+            self.endpoint, options, elector, clock=self.clock, webhook=webhook, charts=charts, max_template_steps=steps
+        )
+        self.manager: InProcess = await self.stack.enter_async_context(
+            in_process(wiring, begun=lambda cache: _set_cache(elector, cache))
+        )
+        self.checker = ExampleChecker(self.client, self.example.makes())
+        for role in self.example.setup.roles:
+            if not await self._exists(Ref.of(role)):
+                await self._put(role)
+        setup = await with_tenants_first(self.client, self.example.setup) if self.capsule else self.example.setup
+        for manifest in setup.cluster:
+            await self._put(manifest)
+        if webhook is not None:
+            await wait_for_webhook(self.client, self.example.namespaces[0])
+        for manifest in self.example.setup.parents:
+            await self._put(manifest)
+
+    async def _webhook(self) -> LocalWebhook:
+        """Admission for only the example's namespaces. Its keys are in a temporary namespace, unless `keep` is set."""
+        if not self.example.namespaces:
+            why = f"{self.example.setup.folder}: an example with permits or strict Templates must create its namespaces"
+            raise Invalid(Reason.INVALID, f"{why}: add them to {CLUSTER}/")
+        name = f"copyhold-test-{token_hex(4)}"
+        home = self.run_options.namespace if self.run_options.keep else name
+        webhook = LocalWebhook(home, self.run_options.admission, WebhookScope(name, self.example.namespaces))
+        for manifest in webhook.home:
+            await self._put(manifest)
+        return webhook
+
+    async def _check_cluster_unused(self) -> None:
+        """Raise Invalid if an object of the example already exists, or if another controller runs on the cluster."""
+        others = await managers(self.cluster, self.run_options.namespace, datetime.now(UTC))
+        if others:
+            remedy = "stop it, or choose another cluster"
+            raise Invalid(Reason.INVALID, f"a Copyhold controller is running on this cluster ({', '.join(others)}): {remedy}")
+        if ACCOUNTS_NAMESPACE in self.example.namespaces:
+            why = f"{self.example.setup.folder} declares Namespace {ACCOUNTS_NAMESPACE}, and the test would delete it"
+            raise Invalid(Reason.INVALID, f"{why}: remove it from the files, because the test creates it if it is missing")
+        for ref in self.example.makes():
+            with suppress(Blocked):  # a kind that is not served has no objects
+                if await self.client.read(ref) is not None:
+                    why = f"{ref} already exists on this cluster, and the test would delete it"
+                    remedy = "delete it, or choose another cluster, or use the existing objects with --keep"
+                    raise Invalid(Reason.INVALID, f"{why}: {remedy}")
+
+    async def _put(self, manifest: Manifest) -> None:
+        await with_retries(lambda: self._apply(manifest, self.client))
+
+    async def _apply(self, manifest: Manifest, client: DynamicClient, *, manager: str = "", force: bool = False) -> None:
+        self.made.setdefault(Ref.of(manifest).key, Ref.of(manifest))
+        await client.apply(await self._with_tenant_owner(manifest), manager=manager, force=force)
+
+    async def _edit(self, patch: Manifest, client: DynamicClient, manager: str) -> None:
+        await client.edit(await self._with_tenant_owner(patch), manager=manager)
+
+    async def _with_tenant_owner(self, manifest: Manifest) -> Manifest:
+        return await admitted(self.client, manifest) if self.capsule else manifest
+
+    # The steps.
+
+    async def _run_step(self, number: int, step: ScriptStep) -> str | None:
+        if step.expect is not None:
+            return await self._expect(step.expect)
+        if step.advance is not None:
+            self.manager.advance(seconds(step.advance))
+            await rest(self.manager)
+            return None
+        for attempt in self._requests(number, step):
+            failure = await (with_retries(attempt) if step.refused is None else self._expect_refusal(attempt, step.refused))
+            if failure:
+                return failure
+        return None
+
+    def _requests(self, number: int, step: ScriptStep) -> Sequence[Callable[[], Awaitable[object]]]:
+        """The requests of a step that writes."""
+        client = self.client if step.person is None else self.client.of(step.person.user, step.person.groups)
+        if step.transition is not None:
+            phase, wanted = step.transition
+            return [lambda: ask(client, phase, wanted, self.clock(), manager=step.manager)]
+        if step.edit is not None:
+            return [partial(self._edit, step.edit, client, step.manager)]
+        if step.delete:
+            return [lambda ref=place.ref: client.delete(ref) for place in step.delete]  # type: ignore[misc]
+        how = partial(self._apply, client=client, manager=step.manager, force=step.force)
+        return [partial(how, one) for one in self.example.applied[number]]
+
+    async def _expect_refusal(self, attempt: Callable[[], Awaitable[object]], text: str) -> str:
+        """Return a failure unless the server refuses the request with this text. Another refusal is retried for a short time."""
+        deadline = monotonic() + RETRY_TIMEOUT
+        while True:
+            try:
+                await attempt()
+            except Problem as problem:
+                if text in str(problem):
+                    return ""
+                if monotonic() > deadline:
+                    return f"the request was refused with a different message:\n- {text}\n+ {problem}"
+            else:
+                return f"the request succeeded, but should have been refused with: {text}"
+            await asyncio.sleep(RETRY_INTERVAL)
+
+    async def _expect(self, expect: Expect) -> str:
+        def clock() -> float:
+            """A clock that stops during long renders, whose duration depends on the machine."""
+            return monotonic() - self.manager.scheduler.renderer.long_seconds
+
+        deadline = clock() + seconds(expect.within)
+        with suppress(TimeoutError):
+            async with asyncio.timeout(seconds(expect.within)):
+                await rest(self.manager)
+        while True:
+            failures = await self.checker.failures(expect)
+            if not failures:
+                return ""
+            if clock() > deadline:
+                return "\n".join([*failures, f"(after {expect.within})"])
+            await asyncio.sleep(RETRY_INTERVAL)
+
+    # The cleanup.
+
+    async def _clean_up(self) -> str:
+        """Delete the parents while the controller runs, then the other objects. Deleting a namespace also deletes its objects."""
+        self.clock.passed += AGES  # end the retention of permits, which also delays their deletion
+        parents = [ref for ref in self.made.values() if _is_parent(ref)]
+        left = await self._delete_and_wait(reversed(parents))
+        spaces = {ref.name for ref in self.made.values() if (ref.group, ref.kind) == ("", "Namespace")}
+        others = [ref for ref in self.made.values() if not _is_parent(ref) and ref.namespace not in spaces]
+        left += await self._delete_and_wait(reversed(others))
+        if not left:
+            return ""
+        names = ", ".join(map(str, left))
+        return f"not deleted: {names}: check their status and finalizers, or run `copyhold uninstall`"
+
+    async def _delete_and_wait(self, refs: Iterable[Ref]) -> list[Ref]:
+        """Delete these objects and wait for their deletion. Returns those that still exist."""
+        left = list(refs)
+        for ref in left:
+            with suppress(Gone, Blocked):
+                await self.client.delete(ref)
+        deadline = monotonic() + self.run_options.leaving
+        while left and monotonic() < deadline:
+            left = [ref for ref in left if await self._exists(ref)]
+            if left:
+                await asyncio.sleep(RETRY_INTERVAL)
+        return left
+
+    async def _exists(self, ref: Ref) -> bool:
+        try:
+            return await self.client.read(ref) is not None
+        except (Gone, Blocked):
+            return False
+
+
+def _set_cache(elector: ExampleElector, cache: Cache) -> None:
+    elector.cache = cache
+
+
+def _is_parent(ref: Ref) -> bool:
+    kind = find(ref.group, ref.kind)
+    return kind is not None and kind.lower is not None
+
+
+def title(example: Example, number: int) -> str:
+    """The title of a step, or else a description of its action."""
+    step = example.script.steps[number]
+    if step.title:
+        return step.title
+    if step.apply:
+        return f"apply {_names(Ref.of(one) for one in example.applied[number])}"
+    if step.edit is not None:
+        return f"edit {Ref.of(step.edit)}"
+    if step.delete:
+        return f"delete {_names(place.ref for place in step.delete)}"
+    if step.transition is not None:
+        return f"{step.verbs[0]} {step.transition[1].ref}"
+    return f"let {step.advance} pass" if step.advance is not None else f"expectation of step {number + 1}"
+
+
+def _names(refs: Iterable[Ref]) -> str:
+    return ", ".join(map(str, refs))

@@ -1,0 +1,103 @@
+"""The inputs of a read-only command that runs the controller's planner."""
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from datetime import datetime
+
+from apis.intent import Family
+from apis.kind import Parent
+from apis.meta import Key
+from apis.record import Record
+from apis.values import value_class
+from manager.client.inspect.plan_report import Omission
+from manager.common.plan_memory import PlanMemory
+from manager.controller.cache import Cache
+from manager.controller.inventories import Inventories
+from manager.controller.target_limit import TargetLimit
+from manager.dryrun.listed_targets import ListedTargets
+from manager.dryrun.partial_change import GivenObjects
+from manager.dryrun.preview import DryRun, Previewer, no_preview
+from manager.kube.capabilities import CapabilityReader
+from manager.kube.interfaces import ClusterReader
+from manager.reconcile.planning.index import TargetIndex
+from manager.reconcile.planning.plan_context import InstanceSource, PlanContext
+from manager.render.coercion import Schemas
+from manager.render.helm.charts import Charts
+from manager.render.pool import Renderer
+from manager.stakater.generated.store import RenderingStore
+from policy.account import Accounts, with_recorded
+from policy.plan.writing.target_limit import MAX_TENANT_TARGETS
+from policy.platforms import NO_PRESET, Preset
+from policy.tenancy import TenantSource
+
+
+@value_class
+class Planner:
+    """The inputs of planning. `progress` gets the current step. Without `charts`, no Helm chart is rendered."""
+
+    reader: ClusterReader
+    renderer: Renderer
+    schemas: Schemas
+    accounts: Accounts
+    preview: Previewer
+    now: datetime
+    progress: Callable[[str], None] = lambda _text: None
+    charts: Charts | None = None
+    default_names: tuple[str, ...] = ()  # the parents to plan if none is named; empty means all
+    tenants: TenantSource = TenantSource.COPYHOLD
+    capabilities: CapabilityReader | None = None
+    renderings: RenderingStore | None = None
+    confirms_data: bool = False
+    omit: Callable[[Omission], None] | None = None  # without it, a kind that cannot be read is an error
+    max_tenant_targets: int = MAX_TENANT_TARGETS
+    families: frozenset[Family] | None = None  # the enabled API groups, if they are known
+    given: GivenObjects | None = None  # only with a cluster
+    platform: Preset = NO_PRESET
+    listed: ListedTargets | None = None  # the reader and the previewer use it
+    permit_keep_for: str | None = None  # the controller's default, if it is known
+    memory: PlanMemory | None = None  # limits each plan, in a process that serves several users
+    rbac_options: str = ""  # `PlanContext.rbac_options`
+
+    @property
+    def only_renders(self) -> bool:
+        """Whether the command needs only the manifests."""
+        return self.preview is no_preview
+
+
+def acting(planner: Planner, parent: Parent, records: Mapping[Key, Record]) -> Planner:
+    """The planner for one parent. If the command has no ServiceAccount for it, the recorded one is used."""
+    acted = {record.account for record in records.values() if record.account}
+    return replace(planner, accounts=with_recorded(planner.accounts, parent.kind.family, acted))
+
+
+def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: Callable[[str], None]) -> PlanContext:
+    """The PlanContext for planning one parent without a controller."""
+    return PlanContext(
+        reader=planner.reader,
+        renderer=planner.renderer,
+        schemas=planner.schemas,
+        tenancy=cache.tenancy,
+        accounts=planner.accounts,
+        index=TargetIndex(),
+        exists=cache.parents.__contains__,
+        created_by=inventory.created_by,
+        optimistic=False,
+        note=note,
+        instances=_instance_source(planner, cache),
+        parent_of=cache.parents.get,
+        reaching=cache.reaching,
+        records_of=inventory.of,
+        check_create=planner.preview.check_create if isinstance(planner.preview, DryRun) else None,
+        limit=TargetLimit(cache, {}, planner.max_tenant_targets).apply,
+        confirms_data=planner.confirms_data,
+        memory=planner.memory,
+        rbac_options=planner.rbac_options,
+    )
+
+
+def _instance_source(planner: Planner, cache: Cache) -> InstanceSource | None:
+    if all(parent.kind.family is Family.NATIVE for parent in cache.parents.values()):
+        return None
+    from manager.stakater.rendering import TemplateSource  # it takes long to import
+
+    return TemplateSource(cache.template, charts=planner.charts, capabilities=planner.capabilities, renderings=planner.renderings)

@@ -1,0 +1,358 @@
+"""Builds the output of `copyhold rbac` from the parents, permit templates and inventories in files or in a cluster."""
+
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, field, replace
+from functools import reduce
+
+from apis.copyhold import globaltenantresource, resourcepermit, resourcepermittemplate
+from apis.intent import Family, Group, Identity, Query
+from apis.kind import EVERY, Parent, find, kinds
+from apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref, text_at
+from apis.problems import Blocked, Invalid, Problem
+from apis.reasons import Reason
+from apis.record import Record
+from manager.client.inspect.gathering import gather, objects_of
+from manager.client.inspect.instance_outline import InstanceOutline, instance_kind, instance_outlines, rendered_instances
+from manager.client.inspect.plan_report import Omission
+from manager.client.inspect.planner import Planner
+from manager.controller.cache import Cache
+from manager.controller.inventories import Inventories
+from manager.dryrun.builtin_kinds import plural
+from manager.dryrun.template_outline import outlined
+from manager.dryrun.user_reads import Unreadable
+from manager.kube.interfaces import ClusterReader
+from manager.kube.resources import SERVICE_ACCOUNTS
+from policy.account import Accounts, account, account_field, exposure, named_account, resolve_account, with_recorded
+from policy.accounts_namespace import taken_refusal
+from policy.plan.bind_roles import bind_roles
+from policy.plan.messages.failures import some
+from policy.rbac.generated import ANNOTATIONS, LABELS, TEMPLATES, role_name
+from policy.rbac.needs import Outline, ResourceName, RoleScope, needs, read_kinds, source_kind, written_kinds
+from policy.rbac.outlines import of_parent, of_permit_template
+from policy.rbac.permissions import (
+    BINDINGS,
+    ROLES,
+    GroupKind,
+    annotated,
+    by_namespace,
+    rbac_object,
+    roles_and_bindings,
+    rules,
+    watch_role,
+)
+from policy.rbac.placeholders import UNKNOWN, is_fixed
+from policy.rbac.prune_roles import with_prune_roles
+from policy.rbac.root_binding import cluster_roles, with_root_binding
+from policy.tenancy import terminating
+
+TENANT_CAN_USE = "a tenant can use these permissions: check that it may have them before you apply the output"
+
+_SHIPPED = {
+    Family.NATIVE: "distributor",
+    Family.V1: "copyhold-templates",
+    Family.LEGACY: "copyhold-templates",
+    Family.V2: "copyhold-templates-v2",
+}
+"""The ServiceAccounts that an installation uses by default, in the controller's namespace."""
+
+
+@dataclass(slots=True)
+class RbacOutput:
+    """The objects to apply, and warnings about missing or risky permissions."""
+
+    objects: dict[Key, Manifest] = field(default_factory=dict)
+    warnings: list[str] = field(default_factory=list)
+    without_status: bool = False  # the inventory of some parent is unknown
+    notes: list[str] = field(default_factory=list)  # the warnings about obsolete roles and an unknown tenancy
+    absent: set[str] = field(default_factory=set)  # the namespaces of RoleBindings that cannot be applied now
+    gaps: dict[Identity, str] = field(default_factory=dict)  # by ServiceAccount, one of `Needs.gaps`
+
+
+def takes(manifest: Manifest) -> bool:
+    """Whether the command prints permissions for an object."""
+    kind = find(*Ref.of(manifest).key[:2])
+    return kind is not None and (kind.lower is not None or kind in TEMPLATES)
+
+
+async def named(reader: ClusterReader, text: str) -> Manifest:
+    """The object of the argument KIND/NAME or KIND/NAMESPACE/NAME. Raises Invalid."""
+    word, _, rest = text.partition("/")
+    called = [kind for kind in kinds(EVERY) if kind.is_called(word) and (kind.lower is not None or kind in TEMPLATES)]
+    objects = [each for kind in called for each in await objects_of(reader, kind)]
+    found = [each for each in objects if rest in ((ref := Ref.of(each)).name, f"{ref.namespace}/{ref.name}")]
+    if len(found) > 1:
+        refs = map(Ref.of, found)
+        options = some([f"{ref.kind}.{ref.group}/{ref.namespace}/{ref.name}" for ref in refs])
+        raise Invalid(Reason.INVALID, f"{text}: several objects have this name: write one of {options}")
+    if not found:
+        remedy = "write KIND/NAME or KIND/NAMESPACE/NAME, as in gtr/baseline, tr/shop/settings or grpt/pod-reader"
+        raise Invalid(Reason.INVALID, f"{text}: no such parent, permit or permit template: {remedy}")
+    return found[0]
+
+
+async def rbac(
+    planner: Planner, refs: Sequence[Ref], scope: RoleScope = RoleScope.AUTO, *, pruned: Collection[tuple[Key, Key]] = ()
+) -> RbacOutput:
+    """The RBAC objects for these parents and permit templates. A permit is replaced by its template. Raises a Problem.
+
+    The records of the `pruned` (parent, target) get no permissions.
+    """
+    omissions: list[Omission] = []
+    planner = replace(planner, omit=omissions.append)
+    cache = await gather(planner.reader, planner.tenants, planner.omit, planner.platform)
+    builder = _Builder(planner, cache, Inventories(planner.reader, cache), scope, pruned)
+    subjects = {each.ref.key: each for ref in refs if (each := await builder.subject(ref))}
+    if not subjects:
+        raise Invalid(Reason.INVALID, builder.output.warnings[0])
+    rendering = replace(planner, accounts=reduce(_with_shipped, _SHIPPED, planner.accounts))
+    instances = await instance_outlines(rendering, [each for each in subjects.values() if instance_kind(each.ref.key[:2])])
+    for key, subject in sorted(subjects.items()):
+        outline = await builder.add(subject, instances.get(key))
+        if subject.kind is globaltenantresource.KIND and any(map(instance_kind, written_kinds(outline.groups))):
+            await builder.add_instances(subject, await rendered_instances(rendering, subject))
+    builder.output.notes += [f"{each.kind} is left out, because {each.message}" for each in dict.fromkeys(omissions)]
+    # A permit starts as soon as its ServiceAccount exists, and fails if the roles are not there yet.
+    ordered = sorted(builder.output.objects.items(), key=lambda item: item[0].kind == "ServiceAccount")
+    return replace(builder.output, objects=dict(ordered))
+
+
+def _with_shipped(accounts: Accounts, family: Family) -> Accounts:
+    return with_recorded(accounts, family, [f"{accounts.manager_namespace}/{_SHIPPED[family]}"])
+
+
+def _template_of(permit: Parent) -> Ref:
+    kind, name = (text_at(permit.object, "spec", "template", part) for part in ("kind", "name"))
+    known = next((each for each in TEMPLATES if each.kind == kind), resourcepermittemplate.KIND)
+    return Ref(known.group, known.version, known.kind, permit.namespace if known.namespaced else "", name)
+
+
+@dataclass(slots=True)
+class _Builder:
+    planner: Planner
+    cache: Cache
+    inventories: Inventories
+    scope: RoleScope
+    pruned: Collection[tuple[Key, Key]]
+    output: RbacOutput = field(default_factory=RbacOutput)
+
+    def _warn(self, subject: Parent, *messages: str) -> None:
+        self.output.warnings += [f"{subject}: {message}" for message in messages]
+
+    def _note(self, subject: Parent, *messages: str) -> None:
+        self.output.notes += [f"{subject}: {message}" for message in messages]
+
+    async def subject(self, ref: Ref) -> Parent | None:
+        """The object as it is after the files are applied. For a permit it is its template, or None if that is unknown."""
+        kind, reader = find(ref.group, ref.kind), self.planner.reader
+        found = await reader.get(await reader.resource(ref.api_version, ref.kind), ref.namespace, ref.name)
+        if kind is None or found is None:
+            return None
+        parent = Parent(kind, found)
+        if kind is not resourcepermit.KIND:
+            return parent
+        if (template := await self.subject(wanted := _template_of(parent))) is None:
+            self._warn(parent, f"its permissions are those of {wanted.kind} {wanted.name}: add that with -f, or use --context")
+        return template
+
+    async def add(self, subject: Parent, instance: InstanceOutline | None) -> Outline:
+        """Print the objects for one parent or permit template."""
+        records = await self._records(subject)
+        outline, explicit = self._outline(subject, instance, records)
+        groups = [await self._with_copied_bindings(subject, group) for group in outline.groups]
+        identity = await self._add_account(subject, explicit, records)
+        if self.scope is RoleScope.CLUSTER and outline.may_escalate and identity.namespace != ACCOUNTS_NAMESPACE:
+            users = f"every user who can run Pods in namespace {identity.namespace}"
+            self._warn(subject, f"with --scope cluster, {users} can use its permissions in all namespaces")
+        outline = replace(outline, groups=tuple(groups), scope=self.scope.resolved(identity), bind_roles=bind_roles(subject))
+        await self._add_roles(subject, role_name(subject), outline, identity)
+        if subject.namespace and instance is None:
+            self._warn(subject, TENANT_CAN_USE)
+        return outline
+
+    async def _with_copied_bindings(self, subject: Parent, group: Group) -> Group:
+        """The group with each copied RoleBinding as a source and a target, because only the source shows the role."""
+        for query in [query for query in group.copies if source_kind(query) in BINDINGS]:
+            source = replace(query, namespace=query.namespace or subject.namespace)
+            bindings = await self._read(source)
+            if not bindings:
+                self._warn(subject, "the source of a copied RoleBinding is unknown: add it with -f, or use --context")
+                continue
+            metadata = {"name": query.copy_name or query.name or UNKNOWN}
+            group = replace(
+                group,
+                copies=tuple(other for other in group.copies if other is not query),
+                context=(*group.context, replace(source, namespace=source.namespace or UNKNOWN)),
+                targets=(*group.targets, *(binding | {"metadata": metadata} for binding in bindings)),
+            )
+        return group
+
+    async def _read(self, query: Query) -> list[Manifest]:
+        """The objects that a query finds now, or none if it has a template."""
+        selector = str(query.selector or "")
+        if not is_fixed(query.namespace + query.name) or "{" in selector:
+            return []
+        reader = self.planner.reader
+        listing = await reader.list(await reader.resource(query.api_version, query.kind), query.namespace, labels=selector)
+        return [item for item in listing.items if query.name in ("", item["metadata"]["name"])]
+
+    async def add_instances(self, subject: Parent, instances: Sequence[tuple[Parent, InstanceOutline]]) -> None:
+        """Print the objects for the instances that a GlobalTenantResource creates, once for each API group."""
+        if not instances:
+            remedy = "add a Namespace that it selects, and its Tenant, with -f, or use --context"
+            self._warn(subject, f"it renders no instance now, so the permissions for their targets are missing: {remedy}")
+        for family in sorted({instance.kind.family for instance, _ in instances}):
+            found = [(instance, outline) for instance, outline in instances if instance.kind.family is family]
+            records = tuple([record for instance, _ in found for record in await self._records(instance)])
+            for instance, outline in found:
+                self._warn(instance, *outline.warnings)
+            groups = tuple(group for _, outline in found for group in outline.groups)
+            identity = await self._add_account(found[0][0], None, records)
+            await self._add_roles(
+                subject, f"{role_name(subject)}:{family}", Outline(groups, shared=True, records=records), identity
+            )
+
+    async def _add_roles(self, subject: Parent, name: str, outline: Outline, identity: Identity) -> None:
+        found = needs(outline, await self._resources(subject, outline))
+        watch = watch_role(f"{name}:watch", found.resources)
+        prunes = subject.kind not in TEMPLATES and name == role_name(subject)  # the targets are in its own inventory
+        releasing = found.releasing if subject.kind in TEMPLATES else set()
+        if subject.namespace:
+            objects = list(roles_and_bindings(name, identity, found.permissions))
+            if prunes:
+                is_complete = not outline.confined or subject.namespace in self.cache.tenancy.owner
+                objects = list(with_prune_roles(with_root_binding(objects, subject, identity, complete=is_complete), identity))
+            elif releasing:
+                objects = list(with_prune_roles(objects, identity, rules(by_namespace(releasing)[subject.namespace])))
+            objects += [watch] if watch else []
+        else:
+            objects = cluster_roles(name, identity, found.permissions, watch, prunes=prunes, releasing=releasing)
+            self._warn_of_absent(
+                subject, {Ref.of(each).namespace for each in objects} - {"", identity.namespace}, outline, identity
+            )
+        for manifest in objects:
+            self._print(manifest)
+        self._warn(subject, *found.warnings)
+        if found.gaps:
+            self.output.gaps[identity] = f"{subject}: {found.gaps[0]}"
+        await self._warn_of_obsolete(subject, name)
+
+    def _print(self, manifest: Manifest) -> None:
+        metadata = manifest["metadata"] | {"labels": LABELS | manifest["metadata"].get("labels", {})}
+        self.output.objects[Ref.of(manifest).key] = annotated(manifest | {"metadata": metadata}, ANNOTATIONS)
+
+    def _warn_of_absent(self, subject: Parent, namespaces: set[str], outline: Outline, identity: Identity) -> None:
+        """Warn about the RoleBindings whose namespaces are missing, or are being deleted."""
+        known = self.cache.namespaces
+        absent = sorted(name for name in namespaces if name not in known or terminating(known[name]))
+        if not absent:
+            return
+        self.output.absent.update(absent)
+        if outline.shared:
+            alternative = "grant them with a ClusterRole of your own"
+        elif identity.namespace == ACCOUNTS_NAMESPACE:
+            alternative = "omit --scope namespace"
+        else:
+            alternative = f"use a ServiceAccount in {ACCOUNTS_NAMESPACE}: set spec.{account_field(subject)} without a namespace"
+        fault = f"its RoleBindings need namespace {some(absent)}, which the command has not found"
+        self._warn(subject, f"{fault}: if it is missing, apply the roles again after it is created, or {alternative}")
+
+    async def _records(self, subject: Parent) -> tuple[Record, ...]:
+        """The inventory of a parent, or those of the permits of a template."""
+        parents = [subject]
+        if subject.kind in TEMPLATES:
+            parents = [
+                each for each in self.cache.parents.values() if each.traits.temporary and _template_of(each) == subject.ref
+            ]
+        self.output.without_status |= not subject.status
+        records: list[Record] = []
+        for parent in parents:
+            try:
+                records += (await self.inventories.of(parent)).values()
+            except Unreadable as problem:
+                self._warn(parent, f"its inventory is not read, so it may be unable to prune: {problem}")
+            except Problem as problem:
+                remedy = "to read it from the cluster, add --context"
+                self._warn(parent, f"its inventory is not read ({problem.reason}), so it may be unable to prune: {remedy}")
+        return tuple(record for record in records if (subject.ref.key, record.key) not in self.pruned)
+
+    def _outline(
+        self, subject: Parent, instance: InstanceOutline | None, records: tuple[Record, ...]
+    ) -> tuple[Outline, Identity | None]:
+        """The outline, and the ServiceAccount that the spec names."""
+        if subject.kind in TEMPLATES:
+            outline, identity = of_permit_template(subject.kind.parse(subject.object).spec, subject.namespace)
+            return replace(outline, groups=tuple(map(outlined, outline.groups)), records=records), identity
+        if instance is not None:
+            self._warn(subject, *instance.warnings)
+            return Outline(instance.groups, home=subject.namespace, shared=True, records=records), None
+        intent = subject.intent()
+        outline, warnings = of_parent(replace(intent, groups=tuple(map(outlined, intent.groups))), self.cache.tenancy, records)
+        report = self._warn if subject.namespace in self.cache.tenancy.owner else self._note
+        report(subject, *warnings)
+        return outline, intent.identity
+
+    async def _add_account(self, subject: Parent, explicit: Identity | None, records: Sequence[Record]) -> Identity:
+        family, recorded = subject.kind.family, {record.account for record in records if record.account}
+        if family is Family.NATIVE:  # its records may have the ServiceAccount of an earlier spec
+            recorded = set()
+        accounts = _with_shipped(with_recorded(self.planner.accounts, family, recorded), family)
+        try:
+            if subject.kind in TEMPLATES:
+                identity = resolve_account(explicit, subject.namespace, accounts, "spec.impersonation")
+            else:
+                identity = account(subject.intent(), subject.namespace, accounts)
+        except Blocked as problem:
+            raise problem.reworded(f"{subject}: {problem}") from None
+        if refusal := taken_refusal(named_account(subject), self.cache.namespaces):
+            raise refusal.reworded(f"{subject}: {refusal}")
+        if exposed := exposure(subject, self.cache.tenancy.owner):
+            self._warn(subject, exposed)
+        title = f"ServiceAccount {identity.namespace}/{identity.name}"
+        if family is not Family.NATIVE:
+            self._warn(subject, f"all instances share {title}, so each of them can use these permissions: review them")
+        elif explicit is None:
+            place = f"spec.{account_field(subject)}"
+            self._warn(subject, f"others use the default {title} too, and get these permissions: set {place} to avoid that")
+        # An apply of a bare ServiceAccount would remove fields from one that another manifest defines.
+        live = await self.planner.reader.get(SERVICE_ACCOUNTS, identity.namespace, identity.name, metadata=True)
+        shipped = identity.name == "default" or identity == Identity(accounts.manager_namespace, _SHIPPED[family])
+        if not shipped and (live is None or _is_printed(live)):
+            self._print(rbac_object("ServiceAccount", identity.name, identity.namespace))
+        return identity
+
+    async def _resources(self, subject: Parent, outline: Outline) -> dict[GroupKind, ResourceName]:
+        recorded = {each.key[:2]: ResourceName(each.resource, not each.cluster_scoped) for each in outline.records}
+        found = {}
+        for kind in sorted(read_kinds(outline.groups) | written_kinds(outline.groups)):
+            try:
+                resource = await self.planner.reader.any_version(*kind)
+                found[kind] = ResourceName(resource.plural, resource.namespaced)
+            except Blocked as problem:
+                if problem.reason != Reason.KIND_UNKNOWN:
+                    raise
+                known = kind in recorded and recorded[kind].plural
+                found[kind] = recorded[kind] if known else ResourceName(plural(kind[1]), namespaced=True)
+                if not known:
+                    guess = (
+                        f"assuming that {'.'.join(filter(None, kind[::-1]))} is namespaced and has the plural {found[kind][0]}"
+                    )
+                    self._warn(subject, f"{guess}: check its spelling, and add its CRD with -f or use --context")
+        return found
+
+    async def _warn_of_obsolete(self, subject: Parent, name: str) -> None:
+        """Warn about objects of an earlier output that this one lacks, because an apply does not delete them."""
+        reader = self.planner.reader
+        for kind in sorted(ROLES | BINDINGS):
+            try:
+                listing = await reader.list(await reader.any_version(*kind), fields=f"metadata.name={name}", metadata=True)
+            except Unreadable as problem:
+                self._note(subject, f"obsolete objects of an earlier output are not reported, because {problem.denied}")
+                return
+            keys = (Key(*kind, text_at(each, "metadata", "namespace"), name) for each in listing.items)
+            for key in (key for key in keys if key not in self.output.objects):
+                command = f"kubectl delete {key.kind.lower()} {name}{f' -n {key.namespace}' if key.namespace else ''}"
+                self._note(subject, f"a {key.kind} of an earlier output is no longer needed: run `{command}`")
+
+
+def _is_printed(manifest: Manifest) -> bool:
+    return LABELS.items() <= (manifest["metadata"].get("labels") or {}).items()

@@ -1,0 +1,46 @@
+"""Reads the permits of a namespace to warn of those that grant the same access, and of data that a follow-up replaces."""
+
+import asyncio
+
+from apis.copyhold.permitstatus import Phase
+from apis.meta import Manifest
+from apis.problems import Problem
+from manager.client.permits import client
+from manager.client.permits.session import Session
+from manager.client.permits.watch import watch_until
+from manager.permits.status import obstacle, phase_of, status_of
+from policy.permits.permissions.overlap import overlap_warnings
+from policy.permits.phases.extension import data_keys, replacement_warnings
+from policy.permits.phases.schedule import GIVING
+
+RENDER_SECONDS = 3.0
+"""How long a request waits for the grants of the new permit, which are needed to compare it with other templates."""
+
+
+async def warnings_about(connection: Session, permit: Manifest, *, stored: bool = True) -> list[str]:
+    """The warnings, or a warning that the check failed. A permit that is not `stored` comes from a dry run."""
+    try:
+        others = await client.list_permits(connection, everywhere=False)
+    except Problem as problem:
+        return [f"could not check whether another permit grants the same access: {problem}"]
+    granting = (each for each in others if phase_of(each) in GIVING and each["metadata"]["name"] != permit["spec"].get("extends"))
+    extended = (each for each in others if each["metadata"]["name"] == permit["spec"].get("extends"))
+    has_data = not phase_of(permit) and any(data_keys(status_of(each)) for each in extended)
+    if stored and not phase_of(permit) and (has_data or any(granting)):
+        permit = await _wait_until_rendered(connection, permit)
+    return [*(_data_warnings(permit) if has_data else ()), *overlap_warnings(permit, others, connection.now())]
+
+
+def _data_warnings(permit: Manifest) -> list[str]:
+    if status_of(permit).get("request"):
+        return replacement_warnings(status_of(permit))
+    unknown = f"could not check yet whether the follow-up keeps the data of permit {permit['spec']['extends']}"
+    return [f"{unknown}: `copyhold permit show` names each object that it replaces"]
+
+
+async def _wait_until_rendered(connection: Session, permit: Manifest) -> Manifest:
+    try:
+        async with asyncio.timeout(RENDER_SECONDS):
+            return await watch_until(connection, permit, lambda seen: phase_of(seen) != Phase.CREATED or bool(obstacle(seen)))
+    except (TimeoutError, Problem):  # the request has succeeded, and its template and parameters can still be compared
+        return permit

@@ -1,0 +1,86 @@
+"""Builds an access report: verifies the permits, selects their rows, and states what the report lacks."""
+
+from collections.abc import Iterable, Iterator
+from enum import StrEnum
+
+from apis.meta import Manifest
+from apis.values import value_class
+from manager.client.permits.trail import check_entries
+from manager.permits.signing.verify import lacks_only_keys
+from manager.permits.status import place_of
+from policy.permits.audit.report import Filters, Row, row_of
+from policy.plan.messages.failures import counted
+
+RETENTION = (
+    "Permits past their keepFor are deleted, and are missing unless you read them from an export. "
+    "Without keepFor or a default for it, a permit is deleted when it ends."
+)
+UNKNOWN_KEY = "an unknown key signed it: if the keys were replaced, run `copyhold permit report --keys REPLACED --keys CURRENT`"
+OTHER_NAMESPACES = (
+    "Access from the permits of other namespaces is missing, because you may not list them across the cluster. "
+    "Ask for a ClusterRoleBinding to copyhold-auditor."
+)
+
+
+class Trail(StrEnum):
+    """The result of the verification."""
+
+    VERIFIED = "verified"
+    FAILED = "failed"
+    UNCHECKED = "unchecked"
+
+
+@value_class
+class Checked:
+    """A permit's row, if it has one, and its first verification error."""
+
+    row: Row | None
+    trail: Trail
+    error: str = ""
+
+
+@value_class
+class Checker:
+    """Checks permits with these public keys, if there are any. It is hashable, so that the console can cache its results."""
+
+    keys: frozenset[tuple[str, bytes]] = frozenset()
+
+    def __call__(self, permit: Manifest) -> Checked:
+        """A permit from a file may have any content."""
+        try:
+            row = row_of(permit)
+            errors = check_entries(permit, dict(self.keys))[0] if self.keys else []
+        except (AttributeError, LookupError, TypeError, ValueError):
+            return Checked(None, Trail.FAILED, "its spec or status is damaged, so it is not listed: use another export of it")
+        if errors:
+            return Checked(row, Trail.FAILED, UNKNOWN_KEY if lacks_only_keys(permit, dict(self.keys)) else str(errors[0]))
+        return Checked(row, Trail.VERIFIED if self.keys else Trail.UNCHECKED)
+
+
+@value_class
+class Report:
+    """The rows in the order of their start. `failures` ignores the filters, because a forged permit could evade them."""
+
+    rows: list[tuple[Row, Trail]]
+    failures: list[str]
+    notes: list[str]
+
+
+def build_report(permits: Iterable[tuple[Manifest, Checked]], filters: Filters, gaps: Iterable[str]) -> Report:
+    """`gaps` describe what could not be read."""
+    rows, failures = [], []
+    for permit, checked in permits:
+        if checked.row and filters.match(permit, checked.row):
+            rows.append((checked.row, checked.trail))
+        if checked.error:
+            failures.append(f"ResourcePermit {place_of(permit)} fails verification: {checked.error}")
+    rows.sort(key=lambda each: (each[0].start, each[0].namespace, each[0].name))
+    return Report(rows, failures, [*_notes([trail for _, trail in rows], filters), *filter(None, gaps)])
+
+
+def _notes(trails: list[Trail], filters: Filters) -> Iterator[str]:
+    if trails:
+        yield f"Verified {trails.count(Trail.VERIFIED)} of {counted(len(trails), 'audit trail')}."
+    yield RETENTION
+    if filters.user:
+        yield "Copyhold does not know the members of groups. To find a group's access, filter by the user Group/NAME."

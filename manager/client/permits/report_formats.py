@@ -1,0 +1,62 @@
+"""Formats an access report as JSON and as CSV, which have the same fields."""
+
+import csv
+import io
+import re
+from collections.abc import Callable
+
+from apis.meta import Manifest
+from manager.client.permits.report import Report, Trail
+from policy.kube.timestamps import format_time
+from policy.permits.audit.report import Row
+
+Value = str | bool | list[str] | None
+
+_FIELDS: dict[str, Callable[[Row], Value]] = {
+    "namespace": lambda row: row.namespace,
+    "name": lambda row: row.name,
+    "template": lambda row: row.template,
+    "requester": lambda row: row.requester,
+    "subjects": lambda row: row.subjects,
+    "roles": lambda row: row.roles,
+    "objects": lambda row: row.objects,
+    "risks": lambda row: [risk.label for risk in row.risks],
+    "where": lambda row: row.where or ["*"],
+    "reason": lambda row: row.reason,
+    "approvers": lambda row: row.approvers,
+    "automatic": lambda row: not row.approvers,
+    "phase": lambda row: row.phase,
+    "start": lambda row: format_time(row.start),
+    "end": lambda row: format_time(row.end) if row.end else None,
+    "plannedEnd": lambda row: format_time(row.planned_end) if row.planned_end else None,
+    "findings": lambda row: [str(each.reason) for each in row.findings],
+    "uid": lambda row: row.uid,
+}
+
+# Depending on its locale, a spreadsheet also starts a cell after a semicolon, and then ignores the quotes around the field.
+_FORMULA = re.compile(r"""(^|;)(?=[ "]*[-=+@\uff0b\uff0d\uff1d\uff20])""")
+
+
+def as_document(report: Report) -> Manifest:
+    """The report as a JSON object."""
+    return {"permits": [_fields(*each) for each in report.rows], "failures": report.failures, "notes": report.notes}
+
+
+def as_csv(report: Report) -> str:
+    """A header, and one line for each permit. An apostrophe precedes text that a spreadsheet would read as a formula."""
+    text = io.StringIO()
+    writer = csv.writer(text, quoting=csv.QUOTE_ALL, lineterminator="\n")
+    writer.writerow([*_FIELDS, "trail", "changes"])
+    writer.writerows(map(_cell, _fields(*each).values()) for each in report.rows)
+    return text.getvalue()
+
+
+def _fields(row: Row, trail: Trail) -> dict[str, Value]:
+    return {name: read(row) for name, read in _FIELDS.items()} | {"trail": str(trail), "changes": row.changes}
+
+
+def _cell(value: Value) -> str:
+    if isinstance(value, bool):
+        return str(value).lower()
+    text = ", ".join(value) if isinstance(value, list) else value or ""
+    return _FORMULA.sub(r"\1'", "".join(each if each.isprintable() else " " for each in text))

@@ -1,0 +1,83 @@
+"""Promote, pause, resume and confirm. A page shows what the action affects, and its form acts only on that revision."""
+
+from contextlib import suppress
+from functools import partial
+
+from aiohttp import web
+
+from apis.kind import Parent
+from apis.problems import Blocked, Gone, Problem, Stale
+from apis.reasons import Reason
+from manager.client.overview.annotating import annotate
+from manager.client.overview.confirming import confirm, read_confirmations
+from manager.client.web.changes import read_changes
+from manager.client.web.page import Page
+from manager.client.web.rollouts import read_stages
+from manager.client.web.subjects import fetch_parent, may_patch
+from policy.findings.finding import Action
+from policy.kube.conditions import ready_of
+from policy.overview.offers import STEERING, offer
+
+MANAGER = "copyhold-console"
+RETRIES = 3
+"""How often a patch is repeated, because the controller can write the status between the check and the patch."""
+
+
+def _verb(page: Page) -> str:
+    verb = page.request.match_info["verb"]
+    if verb not in (*STEERING, Action.CONFIRM):
+        raise Gone(f"the console has no such action: use {', '.join(STEERING)} or {Action.CONFIRM}")
+    return verb
+
+
+async def show(page: Page, problem: Problem | None = None) -> web.Response:
+    """Show what the action affects, or why it is not possible. `problem` is the error of the last attempt."""
+    viewer, verb = page.viewer, _verb(page)
+    parent = await fetch_parent(page)
+    render = partial(page.render, "action", problem, parent=parent, verb=verb, allowed=await may_patch(viewer, parent))
+    try:
+        if verb != Action.CONFIRM:
+            offered, stages = offer(parent, verb), await read_stages(viewer, parent)
+            changes = None if verb == "pause" else await read_changes(page, parent)  # a pause must not wait for a plan
+            return render(offer=offered, stages=stages, changes=changes, ready=ready_of(parent.status))
+        load = partial(read_confirmations, viewer.cluster, parent)
+        waiting = await viewer.cached((parent.uid, "confirmations"), load, version=parent.resource_version)
+    except Blocked as obstacle:
+        return render(obstacle=obstacle)
+    return render(confirmation=waiting[0]) if waiting else render(obstacle="No removal waits for a confirmation.")
+
+
+async def act(page: Page) -> web.Response:
+    """Carry out the action. After a refusal, show what it would affect now."""
+    perform = _confirm if _verb(page) == Action.CONFIRM else _steer
+    try:
+        for _ in range(RETRIES):
+            with suppress(Stale):  # the next attempt checks the revision again
+                return await perform(page)
+        return await perform(page)
+    except Problem as problem:
+        return await show(page, problem)
+
+
+async def _confirm(page: Page) -> web.Response:
+    parent = await fetch_parent(page)
+    _check_unchanged(parent, page.field("uid"), parent.uid)
+    await confirm(page.viewer.cluster, parent, page.field("revision"), MANAGER)
+    return page.redirect(f"You confirmed the removals of {parent}.", "overview")
+
+
+async def _steer(page: Page) -> web.Response:
+    parent, verb = await fetch_parent(page), _verb(page)
+    action, revision = offer(parent, verb)
+    _check_unchanged(parent, page.field("revision"), revision)
+    await annotate(page.viewer.cluster, parent, action.annotations, MANAGER, pinned=True)
+    return page.redirect(
+        f"You {verb}d the rollout of {parent}.", "resources", parent.kind.crd_name, parent.namespace, parent.name
+    )
+
+
+def _check_unchanged(parent: Parent, shown: str, present: str) -> None:
+    if shown != present:
+        raise Blocked(
+            Reason.STALE, f"{parent} has changed since you opened the page, so nothing was sent. Review it again below."
+        )

@@ -1,0 +1,98 @@
+"""The page of a namespace. It reads the metadata of the targets, so its user needs no access to their parents."""
+
+import asyncio
+from functools import partial
+from typing import NamedTuple
+
+from aiohttp import web
+
+from apis.kind import Parent
+from apis.meta import MANAGED, Manifest
+from apis.problems import Forbidden, Problem
+from apis.record import Record
+from manager.client.overview.namespace_view import read_namespace, read_records
+from manager.client.web.overview import with_permissions
+from manager.client.web.page import Page
+from manager.client.web.subjects import read_subjects
+from manager.client.web.viewer import CONNECTIONS, Viewer
+from manager.kube.client import ApiCluster
+from manager.kube.interfaces import Resource
+from manager.kube.resources import NAMESPACES
+from policy.findings.collect import KINDS, findings
+from policy.overview.placements import Placement, placements_of, selection_of
+
+
+class Contents(NamedTuple):
+    """The targets in a namespace, the kinds that the user may not list, and the other problems."""
+
+    placements: list[Placement]
+    denied: list[str]
+    problems: list[str]
+
+
+async def choose(page: Page) -> web.Response:
+    """The known namespaces, or the page of the one that the user has entered."""
+    if page.namespace:
+        return web.Response(status=303, headers={"Location": page.url("namespaces", page.namespace)})
+    names = await page.viewer.all_namespaces()
+    return page.render("namespaces", namespaces=names, part=page.slice(names, size=200))
+
+
+async def show(page: Page) -> web.Response:
+    """The findings, the parents, the exceptions, and the targets by their parent. A reload reads the targets again."""
+    viewer, namespace = page.viewer, page.namespace
+    key = namespace, "contents"
+    if not page.is_refresh:
+        viewer.forget(key)
+        viewer.forget((namespace, "view"))
+    contents = await viewer.cached(key, partial(_read, viewer.cluster, namespace))
+    subjects = await read_subjects(page, KINDS)
+    exceptions = [each for each in contents.placements if each.overrides]
+    view = await viewer.cached((namespace, "view"), partial(read_namespace, viewer.cluster, namespace))
+    coverages = await view.coverages(subjects.items, partial(_records, viewer, namespace))
+    found = page.slice(findings(subjects.items, viewer.now(), namespace, coverages), "findings", 10)
+    return page.render(
+        "namespace",
+        contents=contents,
+        exceptions=exceptions,
+        part=page.slice([each for each in contents.placements if not each.overrides]),
+        parents={each.uid: each for each in subjects.items},
+        gaps=subjects.gaps,
+        selection=selection_of,
+        view=view,
+        coverages=page.slice(coverages, "parents", 20),
+        found=found,
+        rows=await with_permissions(page, found.shown),
+    )
+
+
+async def _records(viewer: Viewer, namespace: str, parent: Parent) -> list[Record]:
+    load = partial(read_records, viewer.cluster, parent, namespace)
+    return await viewer.cached((parent.uid, namespace, "records"), load, version=parent.resource_version)
+
+
+async def _read(cluster: ApiCluster, namespace: str) -> Contents:
+    contents = Contents([], [], [])
+    turns = asyncio.Semaphore(CONNECTIONS - 1)  # the user's other pages need a connection too
+
+    async def read(resource: Resource) -> None:
+        try:
+            async with turns:
+                found = await _metadata(cluster, resource, namespace)
+        except Forbidden:
+            contents.denied.append(resource.kind)
+        except Problem as problem:
+            contents.problems.append(f"The kind {resource.kind} is left out: {problem}")
+        else:
+            contents.placements.extend(placement for live in found for placement in placements_of(live))
+
+    kinds = (each for each in await cluster.served() if each.namespaced and {"list", "patch"} <= each.verbs)
+    await asyncio.gather(*map(read, (NAMESPACES, *kinds)))
+    return Contents(sorted(contents.placements), sorted(set(contents.denied)), sorted(contents.problems))
+
+
+async def _metadata(cluster: ApiCluster, resource: Resource, namespace: str) -> list[Manifest]:
+    if resource.namespaced:
+        return list((await cluster.list(resource, namespace, labels=MANAGED, metadata=True)).items)
+    live = await cluster.get(resource, "", namespace, metadata=True)
+    return [live] if live else []

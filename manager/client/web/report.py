@@ -1,0 +1,67 @@
+"""The access report: who had which access, and who approved it."""
+
+import asyncio
+
+from aiohttp import web
+
+from apis.meta import Manifest
+from apis.problems import Invalid, Problem
+from apis.reasons import Reason
+from manager.client.permits import client
+from manager.client.permits.report import OTHER_NAMESPACES, Checker, build_report
+from manager.client.permits.report_formats import as_csv
+from manager.client.permits.trail import cluster_keys
+from manager.client.web.interning import derived
+from manager.client.web.page import Page
+from manager.client.web.viewer import Viewer
+from manager.permits.signing.verify import key_ids
+from policy.permits.audit.report import Filters, parse_period
+
+
+async def show(page: Page) -> web.Response:
+    """Show the report with the newest access first, or send all of it as CSV."""
+    viewer = page.viewer
+    namespaces = await viewer.all_namespaces()
+    try:
+        filters = _filters(page)
+    except Invalid as problem:
+        return page.render("report", problem, namespaces=namespaces)
+    permits, unread = await _permits(page)
+    check, unverified = await _checker(viewer, permits)
+    checked = [(each, await derived(each, check)) for each in permits]
+    report = await asyncio.to_thread(build_report, checked, filters, (unread, unverified))
+    if page.query("format") == "csv":
+        headers = {"Content-Disposition": 'attachment; filename="access-report.csv"'}
+        text = "\N{BYTE ORDER MARK}" + await asyncio.to_thread(as_csv, report)  # Excel needs the mark to detect UTF-8
+        return web.Response(text=text, content_type="text/csv", headers=headers)
+    return page.render("report", report=report, part=page.slice(report.rows[::-1]), namespaces=namespaces)
+
+
+def _filters(page: Page) -> Filters:
+    try:
+        since, until = parse_period(page.query("since"), page.query("until"), page.viewer.now())
+    except ValueError as error:
+        raise Invalid(Reason.INVALID, str(error)) from None
+    names = {name: page.query(name) for name in ("user", "approver", "template")}
+    return Filters(namespace=page.namespace, since=since, until=until, **names)
+
+
+async def _permits(page: Page) -> tuple[list[Manifest], str]:
+    """The readable permits, and what is missing. A permit in any namespace can grant access to the selected one."""
+    resource = await client.resource(page.viewer.session(""))
+    found = await page.viewer.find(resource)
+    if not (found.gap and page.namespace):
+        return found.items, found.gap
+    local = await page.viewer.find(resource, page.namespace)
+    return local.items, local.gap or OTHER_NAMESPACES
+
+
+async def _checker(viewer: Viewer, permits: list[Manifest]) -> tuple[Checker, str]:
+    """The checker, and why it has no keys. The keys are read again when a permit names a new one."""
+    version = " ".join(sorted({key for each in permits for key in key_ids(each)}))
+    try:
+        namespace = await viewer.find_keys_namespace()
+        keys = await viewer.cached("public keys", lambda: cluster_keys(viewer.cluster, namespace), version=version)
+    except Problem as problem:
+        return Checker(), f"The public keys cannot be read: {problem}"
+    return Checker(frozenset(keys.items())), ""

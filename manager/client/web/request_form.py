@@ -1,0 +1,93 @@
+"""The pages on which a user chooses a template and requests a permit."""
+
+from collections.abc import Mapping
+
+from aiohttp import web
+
+from apis.meta import Manifest
+from apis.problems import Forbidden, Gone, Invalid, Problem
+from apis.reasons import Reason
+from manager.client.permits import catalog, client
+from manager.client.permits.terms import terms
+from manager.client.web.fields import duration_of, fields_of, read_params, start_of
+from manager.client.web.page import Page
+from manager.client.web.viewer import Viewer
+from manager.permits.status import place_of
+
+CATALOG_SECONDS = 5.0
+
+
+async def _catalog(viewer: Viewer, namespace: str) -> tuple[list[Manifest], list[str]]:
+    """The templates of a namespace, and notes about those that could not be listed."""
+
+    async def load() -> tuple[list[Manifest], list[str]]:
+        gaps: list[str] = []
+        try:
+            return await catalog.available(viewer.session(namespace), gaps.append), gaps
+        except Forbidden:
+            remedy = "Enter another namespace, or ask an administrator for the role copyhold-permit-requester."
+            return [], [f"You may not request permits or list templates in namespace {namespace}. {remedy}"]
+        except Gone:
+            return [], [f"Namespace {namespace} does not exist."]
+
+    return await viewer.cached(("templates", namespace), load, seconds=CATALOG_SECONDS)
+
+
+async def choose(page: Page) -> web.Response:
+    """The templates that the user can request in a namespace."""
+    namespace = page.namespace or page.viewer.home
+    templates, gaps = await _catalog(page.viewer, namespace)
+    if templates:
+        page.viewer.home = namespace
+    namespaces = await page.viewer.all_namespaces()
+    return page.render("catalog", namespace=namespace, namespaces=namespaces, templates=templates, gaps=gaps, terms=terms)
+
+
+async def _template(page: Page) -> Manifest:
+    """The template of a form. It is read once, so that polls send no dry run and an outage does not lose the user's values."""
+    if page.request.path in page.viewer.forms:
+        return page.viewer.forms[page.request.path]
+    kind, name = page.request.match_info["kind"], page.request.match_info["name"]
+    templates, gaps = await _catalog(page.viewer, page.namespace)
+    for template in templates:
+        if (template["kind"], template["metadata"]["name"]) == (kind, name):
+            page.viewer.forms[page.request.path] = template
+            return template
+    raise Gone(" ".join([f"{kind} {name} does not exist, is not Ready, or is not offered in namespace {page.namespace}.", *gaps]))
+
+
+def _form(page: Page, template: Manifest, problem: Problem | None, errors: Mapping[str, str]) -> web.Response:
+    fields = fields_of(template["spec"].get("paramSchema"))
+    return page.render("request", problem, template=template, fields=fields, errors=errors, terms=terms)
+
+
+async def show(page: Page) -> web.Response:
+    """The empty form for a template."""
+    if not page.is_refresh:
+        page.viewer.forms.pop(page.request.path, None)
+    return _form(page, await _template(page), None, {})
+
+
+async def submit(page: Page) -> web.Response:
+    """Create the permit. After a refusal, show the form again with the user's values."""
+    template = await _template(page)
+    params, errors = read_params(fields_of(template["spec"].get("paramSchema")), page.form)
+    if errors:
+        return _form(page, template, Invalid(Reason.INVALID, "Correct the marked parameters."), errors)
+    try:
+        spec = {
+            "template": {"kind": template["kind"], "name": template["metadata"]["name"]},
+            "params": params or None,
+            "reason": page.field("reason") or None,
+            "duration": duration_of(page.field("duration")) if page.field("duration") else None,
+            "startTime": start_of(page.field("start")) if page.field("start") else None,
+        }
+        return await create(page, page.field("name"), spec)
+    except Problem as problem:
+        return _form(page, template, problem, {})
+
+
+async def create(page: Page, name: str | None, spec: Manifest) -> web.Response:
+    """Create a permit in the namespace of the page, and continue on its own page. Raises the server's refusal."""
+    made = await client.create(page.viewer.session(page.namespace), client.new_permit(page.namespace, name, spec))
+    return page.redirect(f"You requested {place_of(made)}.", "permits", page.namespace, made["metadata"]["name"])

@@ -1,0 +1,63 @@
+"""The pages of parents: their list, and one parent with its findings, its rollout and its targets."""
+
+from aiohttp import web
+
+from manager.client.web.changes import read_changes
+from manager.client.web.page import Page
+from manager.client.web.rollouts import read_stages
+from manager.client.web.subjects import PARENT_KINDS, fetch_parent, may_patch, read_subjects
+from manager.client.web.targets import may_reach, read_targets
+from policy.findings.collect import findings
+from policy.overview.grid import as_list, columns_of, fits_grid, matching
+from policy.overview.states import State, parent_standing
+from policy.rollout.progress import Requests
+
+COLUMNS = 25
+
+
+async def list_parents(page: Page) -> web.Response:
+    """The parents of all installed kinds, failures first."""
+    viewer = page.viewer
+    subjects = await read_subjects(page, PARENT_KINDS.values())
+    words = page.query("q").lower().split()
+    found = [each for each in subjects.items if all(word in str(each).lower() for word in words)]
+    if page.namespace:
+        found = [each for each in found if await may_reach(viewer, each, page.namespace)]
+    rows = [(each, parent_standing(each)) for each in found]
+    rows.sort(key=lambda row: (row[1].state, row[0].namespace, row[0].name))
+    part = page.slice(rows)
+    urgent_last = reversed(findings((parent for parent, _ in part.shown), viewer.now()))
+    return page.render(
+        "resources",
+        part=part,
+        summaries={finding.subject.uid: finding.summary for finding in urgent_last},
+        gaps=subjects.gaps,
+        only=sorted({name for each in subjects.lists for name in each.only}),
+        unreadable=subjects.is_unreadable,
+        namespaces=await viewer.all_namespaces(),
+    )
+
+
+async def show_parent(page: Page) -> web.Response:
+    """One parent, with one part of its targets."""
+    viewer = page.viewer
+    parent = await fetch_parent(page)
+    targets = await read_targets(viewer, parent)
+    state = State.__members__.get(page.query("state").upper())
+    matches = matching([row for row in targets.rows if page.query("in") in ("", row.namespace)], page.query("q"), state)
+    rows = page.slice(matches)
+    return page.render(
+        "parent",
+        parent=parent,
+        standing=parent_standing(parent),
+        findings=findings([parent], viewer.now()),
+        allowed=await may_patch(viewer, parent),
+        paused=Requests.of(parent.annotations).paused,
+        stages=await read_stages(viewer, parent),
+        changes=await read_changes(page, parent) if page.query("changes") else None,
+        targets=targets,
+        state=state,
+        rows=rows,
+        columns=page.slice(columns_of(rows.shown), "columns", COLUMNS),
+        entries=None if fits_grid(matches) else page.slice(as_list(matches)),
+    )

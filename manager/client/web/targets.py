@@ -1,0 +1,71 @@
+"""Reads the inventory of a parent for a page, as its user."""
+
+import asyncio
+from collections import Counter
+from collections.abc import Collection
+from typing import NamedTuple
+
+from apis.intent import ScopeKind
+from apis.kind import Parent
+from apis.meta import text_at
+from apis.problems import Blocked, Forbidden
+from apis.record import Record
+from manager.client.web.viewer import Viewer
+from manager.reconcile.storage.inventory import Inventory
+from policy.findings.places import ListedTargets, namespaces_of
+from policy.overview.grid import Row, hides_failure, rows_of
+from policy.overview.states import State, parent_standing, unit_standings
+from policy.plan.messages.failures import counted, target_causes
+
+
+class Targets(NamedTuple):
+    """The targets of a parent. `gap` says why some are missing. `unexplained` is set if they do not show a failure."""
+
+    rows: list[Row]
+    counts: Counter[State]
+    causes: list[str]
+    gap: str
+    unexplained: bool
+
+
+def is_by_tenant(parent: Parent) -> bool:
+    """Whether its units are tenants."""
+    return text_at(parent.object, "spec", "scope") == ScopeKind.TENANT
+
+
+async def read_targets(viewer: Viewer, parent: Parent) -> Targets:
+    """The targets of this version of the parent."""
+
+    async def load() -> Targets:
+        return await asyncio.to_thread(_arranged, parent, *await _records(viewer, parent))
+
+    return await viewer.cached((parent.uid, "targets"), load, version=parent.resource_version)
+
+
+async def may_reach(viewer: Viewer, parent: Parent, namespace: str) -> bool:
+    """Whether the parent is in the namespace, or has a target or a failure there. An unreadable inventory may have one."""
+
+    async def load() -> tuple[Collection[str], str]:
+        records, gap = await _records(viewer, parent)
+        return {*namespaces_of(records), *(() if is_by_tenant(parent) else unit_standings(parent.status))}, gap
+
+    names, gap = await viewer.cached((parent.uid, "namespaces"), load, version=parent.resource_version)
+    return namespace == parent.namespace or namespace in names or bool(gap)
+
+
+async def _records(viewer: Viewer, parent: Parent) -> tuple[Collection[Record], str]:
+    try:
+        return (await Inventory.load(viewer.cluster, parent)).records.values(), ""
+    except Blocked as problem:
+        records = ListedTargets(parent).records
+        denied = "You may not read TargetRecords: ask for the role copyhold-auditor"
+        total = counted(parent.status.get("size") or 0, "target")
+        return records, f"{denied if isinstance(problem, Forbidden) else problem}. This page has only {len(records)} of {total}."
+
+
+def _arranged(parent: Parent, records: Collection[Record], gap: str) -> Targets:
+    units = unit_standings(parent.status)
+    rows = rows_of(records, units, units_are_namespaces=not is_by_tenant(parent))
+    cells = [cell for row in rows for cell in row.cells.values()]
+    causes = target_causes(cell.record for cell in cells if cell.state is State.FAILED)
+    return Targets(rows, Counter(cell.state for cell in cells), causes, gap, hides_failure(parent_standing(parent), units, cells))

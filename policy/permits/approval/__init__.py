@@ -1,0 +1,1 @@
+"""Who may request or approve a permit, and on which terms."""

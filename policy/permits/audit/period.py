@@ -1,0 +1,27 @@
+"""The real start and end of a permit's access, from its audit trail. `status.active.until` is only the planned end."""
+
+from typing import NamedTuple
+
+from apis.meta import Manifest
+from policy.permits.phases.schedule import GIVING
+from policy.permits.reasons import TransitionReason
+
+
+class Period(NamedTuple):
+    """`start` is empty if no activation has begun, and `end` is empty until the access has ended."""
+
+    start: str = ""
+    end: str = ""
+
+
+def period_of(status: Manifest) -> Period:
+    """A failed activation counts, because it may have applied some targets. A delayed revocation extends the period."""
+    start = end = ""
+    for entry in status.get("transitions") or ():
+        if entry["reason"] == TransitionReason.ACTIVATION_BEGUN:
+            start, end = start or entry["timestamp"], ""
+        elif entry["reason"] == TransitionReason.REVOCATION_INCOMPLETE:
+            end = ""
+        elif start and entry["type"] not in GIVING:
+            end = end or entry["timestamp"]
+    return Period(start, end)

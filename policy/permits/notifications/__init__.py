@@ -1,0 +1,1 @@
+"""Which notifications are sent, and their formats."""

@@ -1,0 +1,1 @@
+"""What a permit grants, and to whom."""

@@ -1,0 +1,1 @@
+"""The phases of a permit, and the transitions between them."""

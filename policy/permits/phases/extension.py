@@ -1,0 +1,69 @@
+"""The rules for a follow-up permit, which continues the access of the permit in its `spec.extends`."""
+
+from datetime import datetime, timedelta
+
+from apis.copyhold.permitstatus import Phase
+from apis.intent import Deletion
+from apis.meta import Key, Manifest, Ref, text_at
+from policy.kube.contents import is_stateless
+from policy.kube.timestamps import parse_time
+from policy.permits.approval.actors import requester_of, same
+from policy.permits.audit.trail import end_entry
+from policy.permits.errors import Refused
+
+OVERLAP = timedelta(minutes=5)
+"""How long before its start a follow-up is activated. A restart of the controller in that time causes no gap."""
+
+_CLOCK_TOLERANCE = timedelta(seconds=3)  # another replica may have ended the extended permit by its own estimate of the time
+
+
+def start_of(permit: Manifest, extended: Manifest | None, now: datetime) -> str:
+    """The start of a new follow-up: the end of the extended permit. Raises Refused (403, 409, 422) if it cannot follow it."""
+    spec = permit["spec"]
+    what, remedy = f"spec.extends: ResourcePermit {spec['extends']}", "request a new permit instead"
+    if extended is None:
+        raise Refused(422, f"{what} does not exist in namespace {permit['metadata']['namespace']}: {remedy}")
+    if not same(requester_of(permit), requester_of(extended)):
+        raise Refused(403, f"{what} was requested by another user: {remedy}")
+    status = extended.get("status") or {}
+    until: str | None = (status.get("active") or {}).get("until")
+    if status.get("phase") != Phase.ACTIVE or (until and parse_time(until) <= now):
+        raise Refused(409, f"{what} is not Active: {remedy}")
+    if not until:
+        raise Refused(422, f"{what} has no end, so it needs no extension")
+    for field in ("template", "params"):
+        if (spec.get(field) or {}) != (extended["spec"].get(field) or {}):
+            raise Refused(422, f"{what} has another spec.{field}: copy that field, or {remedy}")
+    if spec.get("startTime") not in (None, until):
+        raise Refused(422, f"spec.startTime: a follow-up starts at {until}, when the extended permit ends: remove the field")
+    return until
+
+
+def is_extended(permit: Manifest, other: Manifest) -> bool:
+    """Whether the permit with the name in `spec.extends` is still the one that `start_of` has accepted."""
+    is_same_request = permit["spec"]["template"] == other["spec"]["template"] and same(requester_of(permit), requester_of(other))
+    until = text_at(other, "status", "active", "until")
+    return is_same_request and bool(until) and until == permit["spec"].get("startTime")
+
+
+def data_keys(status: Manifest) -> list[Key]:
+    """The targets of a permit that may contain data, and that its policy deletes at the end."""
+    groups = (status.get("request") or {}).get("resources") or ()
+    removed = (group for group in groups if text_at(group, "policy", "deletion") != Deletion.ORPHAN)
+    keys = (Ref.of(target).key for group in removed for target in group.get("targets") or ())
+    return [key for key in keys if not is_stateless(key)]
+
+
+def replacement_warnings(status: Manifest) -> list[str]:
+    """One text for each object with data that a follow-up does not continue."""
+    request = status.get("request") or {}
+    end = f"when permit {request.get('extends')} ends, because the follow-up does not continue it"
+    return [f"{title} is deleted with its data {end}: save the data first" for title in request.get("replaces") or ()]
+
+
+def ended_early(request: Manifest, extended: Manifest | None, now: datetime) -> bool:
+    """Whether the extended permit was ended before its time. The follow-up must then not bring the access back."""
+    status = (extended or {}).get("status") or {}
+    running = status.get("phase") == Phase.ACTIVE and (status.get("active") or {}).get("until") == request["startTime"]
+    cut_short = status.get("phase") == Phase.EXPIRED and end_entry(status).get("timestamp", "") < request["startTime"]
+    return cut_short or (not running and now < parse_time(request["startTime"]) - _CLOCK_TOLERANCE)

@@ -1,0 +1,156 @@
+"""The state machine of a permit.
+
+| From | To | Actor | When | Reason |
+| --- | --- | --- | --- | --- |
+| - | Created | controller, for the requester | immediately | CreatedBy<Type> |
+| Created | Requested | controller | rendering and the dry run succeed | PendingReview |
+| Created | Approved | controller | the same, with `approvals.auto` or a true `autoIf` | ApprovedBySystem |
+| Created | Created | controller | rendering fails: Ready is False, and there is no transition | - |
+| Created, Retrying | Failed (Preflight) | controller | the dry run fails, or no approval is possible | that of the failure |
+| Requested, Pending | Requested | reviewer requests Approved | more approvals are needed | ApprovalRecorded |
+| Requested, Pending | Approved | reviewer | this is the last required approval | ApprovedBy<Type> |
+| Requested, Pending | Denied | reviewer | | DeniedByReviewer |
+| Requested, Pending, Failed (NotApprovable) | Expired | controller | the deadline is reached | DeadlineExceeded |
+| Approved | Approved | controller | before the first write, to fix `from` and `until` | ActivationBegun |
+| Approved | Active | controller | every target is applied | ActivatedBySystem |
+| Approved | Failed (Activation) | controller | the requester or a target fails; targets are revoked | that of the failure |
+| Approved | Requested | controller | the preview or the grants have changed | PreviewChanged, GrantsChanged |
+| Approved | Requested | controller | the approvals do not satisfy the present template | ApprovalRulesChanged |
+| Approved | Expired | controller | the approvals are too old | ApprovalLapsed |
+| Approved, Active | Expired | controller | `until` is reached | ExpiredBySystem |
+| Approved | Expired | controller | the permit that it extends was ended early | ExtendedPermitEnded |
+| Created | Expired | controller | it is a copy of an earlier permit | Restored |
+| Created, Requested, Pending | Expired | controller | the permit is deleted | Withdrawn |
+| Approved, Active, Failed, Retrying | Expired | controller | the permit is deleted | Deleted |
+| Failed | Retrying | user | | RetryPermittedBy<Type> |
+| Retrying | Requested, Approved | controller | the dry run succeeds; immediately after a failed activation | RetrySucceeded |
+| any but Expired | Expired | user | | ExpiredBy<Type> |
+| any but Denied, Expired | Expired | controller | a key that signed it is no longer trusted | SigningKeyUnknown |
+| Active | Active | controller | a role gains permissions (`policy.permits.permissions.widening`) | GrantsWidened |
+| Expired | Expired | controller | access may remain (`policy.permits.revocation.outcome`) | one of `reasons.OUTCOMES` |
+
+A user requests a transition by writing `status.phase`, and `apply_request` computes the new status from the stored one. The
+controller's transitions are in `phases.manager_steps`. Only `policy.permits.audit.trail` appends to `transitions`.
+"""
+
+from collections.abc import Callable
+from datetime import datetime
+from typing import Any
+
+from apis.copyhold.permitstatus import Phase
+from apis.meta import Manifest
+from policy.kube.canonical import canonical
+from policy.kube.timestamps import parse_time
+from policy.permits import reasons
+from policy.permits.errors import Refused
+from policy.permits.phases.conditions import enter_phase
+from policy.permits.phases.manager_steps import (
+    activate,
+    auto_approve,
+    await_review,
+    begin,
+    block,
+    create,
+    expire,
+    fail,
+    retry,
+    send_back,
+)
+from policy.permits.phases.request import UserRequest, illegal, unsupported
+from policy.permits.phases.review import approve, deny
+from policy.permits.phases.schedule import phase_of
+from policy.permits.phases.status_patch import StatusPatch
+from policy.permits.phases.transition import Change, Transition
+
+__all__ = [
+    "Change",
+    "Transition",
+    "activate",
+    "apply_request",
+    "auto_approve",
+    "await_review",
+    "begin",
+    "block",
+    "create",
+    "expire",
+    "fail",
+    "retry",
+    "send_back",
+]
+
+TRANSITIONS = 200
+"""After this many transitions a permit can only be ended, so that a user cannot fill up the object."""
+
+MAX_STATUS_BYTES = 1_000_000
+"""Above this status size a permit can only be ended. An object is limited to 1.5 MB, and the last transition must still fit."""
+
+
+def apply_request(permit: Manifest, wanted: Any, actor: Manifest, now: datetime, present: Manifest | None = None) -> Change:
+    """Compute the result of a client's status write to the stored permit. Raises Refused (400, 403, 409, 422).
+
+    Only the fields of `wanted` that `phases.status_patch` reads are used. `actor` is the authenticated user, and `now` is
+    the API server's time in UTC. An approval must also satisfy `present`, the template's current spec. An unchanged status has no
+    effect.
+    """
+    status = permit.get("status") or {}
+    if (wanted or {}) == status:
+        return Change(status)
+    ask = UserRequest(permit, status, phase_of(status), StatusPatch.of(wanted, status), actor, now, present)
+    if ask.wish.phase == ask.phase:
+        raise Refused(
+            422,
+            "ResourcePermit status can only be changed by requesting a lifecycle transition: "
+            f"status.phase is {ask.phase} already, so there is nothing to change",
+        )
+    if ask.wish.phase != Phase.EXPIRED:
+        _check_can_transition(ask)
+    answer = _HANDLERS.get(ask.wish.phase)
+    if answer is None:
+        raise unsupported(ask)
+    change = answer(ask)
+    if ask.wish.phase != Phase.EXPIRED and len(canonical(change.status)) > MAX_STATUS_BYTES:
+        raise Refused(422, f"status would have more than {MAX_STATUS_BYTES} bytes: expire the permit, and request a new one")
+    return change
+
+
+def _check_can_transition(ask: UserRequest) -> None:
+    if ask.permit["metadata"].get("deletionTimestamp"):
+        raise Refused(409, "the permit is being deleted: request a new one")
+    if len(ask.status.get("transitions") or ()) >= TRANSITIONS:
+        raise Refused(422, f"status.transitions has {TRANSITIONS} entries: expire the permit, and request a new one")
+
+
+def _activate(ask: UserRequest) -> Change:
+    """Only the controller activates a permit, so a user's request changes nothing."""
+    if ask.phase != Phase.APPROVED:
+        raise illegal("can only activate an approved request")
+    start = ask.status["request"].get("startTime")
+    if start and ask.now < parse_time(start):
+        raise Refused(409, f"cannot activate ResourcePermit before its startTime {start}: it is activated then")
+    return Change(ask.status, warning="the permit is approved, and is activated as soon as every target can be applied")
+
+
+def _retry(ask: UserRequest) -> Change:
+    if ask.phase != Phase.FAILED:
+        raise illegal("can only retry a failed request")
+    step = Transition(Phase.RETRYING, ask.actor, reasons.retry_permitted_by(ask.actor), ask.wish.message)
+    return Change(enter_phase(ask.status, Phase.RETRYING, ask.now), step)
+
+
+def _expire(ask: UserRequest) -> Change:
+    return Change(*expire(ask.status, reasons.expired_by(ask.actor), ask.now, ask.wish.message, actor=ask.actor))
+
+
+def _fail(ask: UserRequest) -> Change:
+    raise illegal("cannot fail an expired request") if ask.phase == Phase.EXPIRED else unsupported(ask)
+
+
+_HANDLERS: dict[Phase, Callable[[UserRequest], Change]] = {
+    Phase.APPROVED: approve,
+    Phase.DENIED: deny,
+    Phase.ACTIVE: _activate,
+    Phase.RETRYING: _retry,
+    Phase.EXPIRED: _expire,
+    Phase.FAILED: _fail,
+}
+"""The handler for each phase that users may request. Active and Failed are included only for a helpful message."""

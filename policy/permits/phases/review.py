@@ -1,0 +1,121 @@
+"""Computes the status of a permit after a reviewer approves or denies it."""
+
+from dataclasses import replace
+from datetime import datetime
+
+from apis.copyhold.permitstatus import Phase
+from apis.meta import Manifest
+from policy.kube.conditions import ready_of
+from policy.kube.timestamps import format_time
+from policy.permits import reasons
+from policy.permits.approval.actors import may_be_same, why_same
+from policy.permits.approval.approvals import required_approvals
+from policy.permits.approval.terms import check_approval, check_comment, counting, quorum
+from policy.permits.errors import Refused
+from policy.permits.phases.conditions import enter_phase, with_ready
+from policy.permits.phases.request import UserRequest, illegal, unsupported
+from policy.permits.phases.schedule import UNDECIDED, deadline, rules_of
+from policy.permits.phases.snapshot import Snapshot
+from policy.permits.phases.status_patch import adjust
+from policy.permits.phases.transition import Change, Transition
+from policy.permits.reasons import NOT_APPROVABLE, TransitionReason
+from policy.upgrade.permits import is_kept_denial
+
+_CLEARED = "earlier approvals do not count, because they are too old or for another digest, or the template was changed"
+
+
+def approve(ask: UserRequest) -> Change:
+    """Record an approval, and approve the permit if it was the last one required. Raises Refused (403, 409, 422)."""
+    if ask.phase == Phase.DENIED:
+        raise illegal("cannot approve a denied request")
+    if ask.phase not in UNDECIDED and ask.phase not in (None, Phase.CREATED):
+        raise unsupported(ask)
+    ready = ready_of(ask.status)
+    # NotApprovable may be outdated, and the checks below give the reason that concerns this reviewer.
+    if ask.phase not in UNDECIDED or (ready.get("status") != "True" and ready.get("reason") != NOT_APPROVABLE):
+        reason = ready.get("message") or "request is being prepared"
+        raise Refused(409, f"cannot approve ResourcePermit: rendered resources are not ready: {reason}")
+    end = deadline(ask.permit)
+    if end is not None and ask.now >= end:
+        raise Refused(409, f"cannot approve ResourcePermit: its approvals.deadline was {format_time(end)}: request a new permit")
+    _check_digest(ask)
+    return _add_approval(ask, _apply_adjustments(ask))
+
+
+def _check_digest(ask: UserRequest) -> None:
+    """Refuse the approval if the snapshot differs from the reviewed one, or if the controller did not write it."""
+    present = ask.status["request"]["digest"]
+    if Snapshot.of(ask.status).digest != present:
+        raise Refused(409, "status.request does not match its digest: the snapshot was changed, request a new permit")
+    if not ask.wish.digest and rules_of(ask.status).get("requireDigest"):
+        raise Refused(422, "status.review.digest: Required value: set it to the status.request.digest that you reviewed")
+    if ask.wish.digest and ask.wish.digest != present:
+        raise Refused(409, f"the permit has changed since your review: status.review.digest is not {present}, review it again")
+
+
+def _apply_adjustments(ask: UserRequest) -> Manifest:
+    """Apply the reviewer's changes to the snapshot. A change alters the digest, so earlier approvals no longer count."""
+    request = adjust(ask.status["request"], ask.wish, ask.now)
+    if request == ask.status["request"]:
+        return ask.status
+    return replace(Snapshot.of(ask.status), request=request).into(ask.status)
+
+
+def _add_approval(ask: UserRequest, status: Manifest) -> Change:
+    request, permit = status["request"], ask.permit | {"status": status}
+    check_approval(permit, ask.present, ask.actor, ask.now)
+    check_comment(request, ask.present, ask.wish.message)
+    standing, required = counting(permit, ask.present, ask.now), quorum(request, ask.present)
+    others = [each for each in standing if not may_be_same(each["reviewer"], ask.actor)]
+    if len(others) < len(standing) < required:  # a repeated approval completes a review whose quorum was lowered again
+        earlier = next(each["reviewer"] for each in standing if each not in others)
+        refusal = f'subject "{ask.actor["name"]}" has approved already: {required} different reviewers are required'
+        raise Refused(409, refusal + why_same(ask.actor, earlier))
+    approvals = [*others, _approval(ask.actor, request, ask.now, ask.wish.message)]
+    dropped = len((status.get("review") or {}).get("approvals") or ()) > len(standing)
+    cleared = _CLEARED if dropped else ""
+    if len(approvals) < required:
+        count = f"{len(approvals)} of {required} approvals"
+        review = with_quorum({"verdict": "Pending", "approvals": approvals}, request, required)
+        return _partial_approval(ask, status, review, f"{count} ({cleared})" if cleared else count)
+    review = {"verdict": "Approved", "reviewer": ask.actor, "digest": request["digest"], "approvals": approvals}
+    if ask.wish.message:
+        review["message"] = ask.wish.message
+    step = Transition(Phase.APPROVED, ask.actor, reasons.approved_by(ask.actor), ask.wish.message)
+    return Change(
+        enter_phase(status | {"review": with_quorum(review, request, required)}, Phase.APPROVED, ask.now), step, cleared
+    )
+
+
+def with_quorum(review: Manifest, request: Manifest, required: int) -> Manifest:
+    """`status.review` with the number of required approvals, if that is not the number in the snapshot."""
+    rest = {field: value for field, value in review.items() if field != "required"}
+    return rest if required == required_approvals(request["approvals"]) else rest | {"required": required}
+
+
+def _partial_approval(ask: UserRequest, status: Manifest, review: Manifest, count: str) -> Change:
+    """The message is stored only in the approval. In `review.message`, the next reviewer's patch would send it as their own."""
+    message = f"{count}: {ask.wish.message}" if ask.wish.message else count
+    step = Transition(Phase.REQUESTED, ask.actor, TransitionReason.APPROVAL_RECORDED, message)
+    return Change(enter_phase(status | {"review": review}, Phase.REQUESTED, ask.now), step, count)
+
+
+def _approval(reviewer: Manifest, request: Manifest, now: datetime, message: str) -> Manifest:
+    given = {"reviewer": reviewer, "time": format_time(now), "digest": request["digest"]}
+    return given | {"message": message} if message else given
+
+
+def deny(ask: UserRequest) -> Change:
+    """Deny the permit, which ends the review. Earlier approvals stay in the status. Raises Refused (422)."""
+    if ask.phase in (Phase.APPROVED, Phase.ACTIVE):
+        raise illegal("cannot deny an already approved or active request")
+    if ask.phase not in UNDECIDED:
+        raise unsupported(ask)
+    review = (ask.status.get("review") or {}) | {"verdict": "Denied", "reviewer": ask.actor}
+    if ask.wish.message:
+        review["message"] = ask.wish.message
+    step = Transition(Phase.DENIED, ask.actor, TransitionReason.DENIED, ask.wish.message)
+    status = enter_phase(ask.status | {"review": review}, Phase.DENIED, ask.now)
+    if is_kept_denial(ask.permit | {"status": status}):  # only the request is old, so the usual retention applies
+        status = with_ready(status, ask.now, "False", Phase.DENIED, "the request was denied")
+    return Change(status, step)

@@ -1,0 +1,1 @@
+"""How the access of a permit ends, and what can outlast it."""

@@ -1,0 +1,88 @@
+"""The entries that follow the end of a permit in its audit trail, if the access has not simply ended.
+
+They have the phase Expired and no new field, so earlier releases verify them. A permit gets at most two.
+"""
+
+from datetime import datetime, timedelta
+
+from apis.copyhold.permitstatus import Phase
+from apis.meta import Manifest
+from policy.kube.conditions import ready_of
+from policy.kube.timestamps import parse_time
+from policy.permits.approval.actors import SYSTEM
+from policy.permits.notifications.summary import joined, shorten
+from policy.permits.phases.schedule import active_of, holds
+from policy.permits.phases.transition import Transition
+from policy.permits.reasons import OUTCOMES, TransitionReason
+from policy.permits.revocation.remains import needs_search, titles
+
+REVOCATION_GRACE = timedelta(seconds=10)
+"""How long a revocation may take before it is recorded as incomplete."""
+
+
+def is_open(status: Manifest) -> bool:
+    """Whether a search or a last entry is due after the revocation."""
+    return _is_ending(status) and (_last(status).get("reason") == TransitionReason.REVOCATION_INCOMPLETE or needs_search(status))
+
+
+def announceable(status: Manifest) -> int:
+    """The number of transitions that can be announced. The end waits until its outcome is known."""
+    count = len(status.get("transitions") or ())
+    waits = _is_ending(status) and _lacks_outcome(status) and (holds(status) or needs_search(status))
+    return count - 1 if waits else count
+
+
+def overdue_entry(status: Manifest, targets: str, now: datetime) -> Transition | None:
+    """The entry for targets that still exist, if it is due."""
+    if not _lacks_outcome(status) or now < parse_time(_last(status)["timestamp"]) + REVOCATION_GRACE:
+        return None
+    return _entry(TransitionReason.REVOCATION_INCOMPLETE, f"these targets still exist: {shorten(targets, 1500, str)}")
+
+
+def with_findings(overdue: Transition, remains: Manifest) -> Transition:
+    """The entry of a stuck revocation, with the objects that a first search has found. A holder can keep a volume for ever."""
+    if not remains.get("objects"):
+        return overdue
+    names = joined(titles(remains["objects"]), 600, remains["count"])
+    message = f"{shorten(overdue.message, 900, str)}; also check these objects, which were written during the permit: {names}"
+    return _entry(TransitionReason.REVOCATION_INCOMPLETE, message)
+
+
+def last_entry(status: Manifest) -> Transition | None:
+    """The entry after the revocation and the search. None if there is nothing to add to the end."""
+    remains = active_of(status).get("remains") or {}
+    parts = []
+    if remains.get("objects"):
+        names = joined(titles(remains["objects"]), 1200, remains["count"])
+        parts.append(f"check these objects, which any user may have written during the permit: {names}")
+    if remains.get("unchecked"):
+        parts.append(f"the search for remaining access is incomplete, so check these: {joined(remains['unchecked'], 400)}")
+    if parts:
+        reason = TransitionReason.ACCESS_MAY_REMAIN if remains.get("objects") else TransitionReason.SEARCH_INCOMPLETE
+        return _entry(reason, "; ".join(parts))
+    if _last(status).get("reason") == TransitionReason.REVOCATION_INCOMPLETE:
+        return _entry(TransitionReason.REVOCATION_COMPLETED, "all targets are revoked now")
+    return None
+
+
+def _is_ending(status: Manifest) -> bool:
+    """A permit that an earlier release has finished is Ready, so an upgrade neither searches for it nor announces it again."""
+    return (
+        status.get("phase") == Phase.EXPIRED
+        and "remains" not in active_of(status)
+        and ready_of(status).get("reason") != Phase.EXPIRED
+    )
+
+
+def _lacks_outcome(status: Manifest) -> bool:
+    last = _last(status)
+    return last.get("type") == Phase.EXPIRED and last["reason"] not in OUTCOMES
+
+
+def _last(status: Manifest) -> Manifest:
+    last: Manifest = (status.get("transitions") or [{}])[-1]
+    return last
+
+
+def _entry(reason: TransitionReason, message: str) -> Transition:
+    return Transition(Phase.EXPIRED, SYSTEM, reason, message)

@@ -1,0 +1,133 @@
+"""Decides which objects may continue the access of an ended permit, and where to look for them.
+
+Metadata shows when an object was written, and not by which user. An object therefore counts if it is from the permit's time.
+"""
+
+from collections.abc import Iterable
+from datetime import datetime, timedelta
+from typing import NamedTuple
+
+from apis.copyhold.resourcepermit import TemplateKind
+from apis.meta import GROUP, RBAC, Key, Manifest
+from policy.kube.timestamps import format_time, parse_time
+from policy.permits.permissions.access import namespaces_of
+from policy.permits.permissions.grants import overlaps
+from policy.permits.permissions.risks import Risk, risks_of
+from policy.permits.phases.schedule import active_of, with_active
+from policy.permits.reasons import TransitionReason
+from policy.ssa.origin import LOCAL_TITLE, Origin, origins
+from policy.ssa.permit_marks import permit_marks
+
+MAX_LISTED = 50
+"""The maximum length of each list in `status.active.remains`."""
+
+_CLOCK_TOLERANCE = timedelta(seconds=2)  # the start is the controller's estimate of the API server's time
+
+
+class Query(NamedTuple):
+    """One list of the search. An empty `namespace` means the whole cluster, and `fields` is a field selector."""
+
+    group: str
+    kind: str
+    fields: str = ""
+    namespace: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.kind}s in {self.namespace or 'the cluster'}"
+
+
+_TOKENS = Query("", "Secret", "type=kubernetes.io/service-account-token")
+_NAMESPACED = (
+    Query(RBAC, "RoleBinding"),
+    _TOKENS,
+    Query(GROUP, TemplateKind.LOCAL.value),
+    Query(GROUP, "TenantResource"),
+    Query(RBAC, "Role"),
+)
+_CLUSTER_SCOPED = (
+    Query(RBAC, "ClusterRoleBinding"),
+    Query(GROUP, TemplateKind.GLOBAL.value),
+    Query(GROUP, "GlobalTenantResource"),
+    Query(RBAC, "ClusterRole"),
+)
+
+
+def needs_search(status: Manifest) -> bool:
+    """Whether the permit has granted permissions from which lasting access can result."""
+    return bool(active_of(status) and _start(status) and _powerful_grants(status))
+
+
+def queries(permit: Manifest) -> list[Query]:
+    """The lists for a permit that needs a search. The author of a local template must not learn names in other namespaces."""
+    if permit["spec"]["template"]["kind"] == TemplateKind.LOCAL:
+        namespaces = [permit["metadata"]["namespace"]]
+    else:
+        namespaces = namespaces_of(_powerful_grants(permit["status"]))
+    if not namespaces:
+        return [*_CLUSTER_SCOPED, *_NAMESPACED]
+    return [query._replace(namespace=namespace) for query in _NAMESPACED for namespace in namespaces]
+
+
+def remaining(status: Manifest, query: Query, metadata: Manifest) -> Manifest | None:
+    """The entry of `status.active.remains.objects` for a listed object, or None if it does not count."""
+    key = Key(query.group, query.kind, metadata.get("namespace", ""), metadata["name"])
+    start = _start(status)
+    if start is None or _is_own_template(status, metadata) or any(permit.created for permit in permit_marks(key, metadata)):
+        return None
+    since = start - _CLOCK_TOLERANCE
+    entry = {"kind": key.kind, "name": key.name} | ({"namespace": key.namespace} if key.namespace else {})
+    parents = [origin for origin in origins(metadata) if origin.is_about(key) and _is_accounted_for(origin)]
+    if parse_time(metadata["creationTimestamp"]) >= since and not any(origin.created for origin in parents):
+        return entry | {"change": "Created"}
+    if query.kind == _TOKENS.kind:  # Kubernetes labels a token Secret when it is used
+        return None
+    writes = (each for each in metadata.get("managedFields") or () if each.get("time") and not each.get("subresource"))
+    own_managers = tuple(f"/{origin.parent}" for origin in parents)
+    by_others = (each for each in writes if not each.get("manager", "").endswith(own_managers))
+    return entry | {"change": "Changed"} if any(parse_time(each["time"]) >= since for each in by_others) else None
+
+
+def _is_accounted_for(origin: Origin) -> bool:
+    """Whether the parent is cluster-scoped, or is searched itself. A holder's TemplateInstance shows only through its targets."""
+    return "//" in origin.title or origin.title.startswith(LOCAL_TITLE)
+
+
+def search_result(objects: list[Manifest], unchecked: list[str]) -> Manifest:
+    """The value of `status.active.remains`."""
+    lists = {"objects": objects[:MAX_LISTED], "unchecked": unchecked[:MAX_LISTED]}
+    return {"count": len(objects)} | {field: value for field, value in lists.items() if value}
+
+
+def titles(objects: Iterable[Manifest]) -> list[str]:
+    """Entries of `status.active.remains.objects` as text, such as `RoleBinding shop/extra (created)`."""
+    return [f"{Key('', each['kind'], each.get('namespace', ''), each['name'])} ({each['change'].lower()})" for each in objects]
+
+
+def continuing(status: Manifest, extended: Manifest | None) -> Manifest:
+    """The status of a follow-up that has just begun. Its search also covers the time of the extended permit."""
+    start = _start((extended or {}).get("status") or {})
+    return with_active(status, {"firstFrom": format_time(start)}) if start and active_of(status) else status
+
+
+def _start(status: Manifest) -> datetime | None:
+    """The first activation counts, even if it has failed, or was that of an extended permit."""
+    if first := active_of(status).get("firstFrom"):
+        return parse_time(first)
+    begun = (each for each in status.get("transitions") or () if each["reason"] == TransitionReason.ACTIVATION_BEGUN)
+    return next((parse_time(each["timestamp"]) for each in begun), None)
+
+
+def _powerful_grants(status: Manifest) -> list[Manifest]:
+    """Pods and Secrets count, because they lead to the permissions of ServiceAccounts."""
+    return [
+        grant
+        for grant in (*(status.get("grants") or ()), *(active_of(status).get("addedGrants") or ()))
+        if set(risks_of([grant])) - {Risk.CLUSTER_WIDE}
+        or overlaps(grant, ("create", "update", "patch"), (GROUP,), ("tenantresources", "globaltenantresources"))
+    ]
+
+
+def _is_own_template(status: Manifest, metadata: Manifest) -> bool:
+    """Whether this is the permit's template, with the spec that it had at the request."""
+    used = (status.get("request") or {}).get("template") or {}
+    return (used.get("uid"), used.get("generation")) == (metadata["uid"], metadata.get("generation"))

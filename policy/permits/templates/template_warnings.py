@@ -1,0 +1,78 @@
+"""What can stop the permits of a Ready template: approvers who may not review, and a quota that has no room for a timer."""
+
+from collections.abc import Mapping, Sequence
+
+from apis.copyhold.resourcepermit import REVIEW, TemplateKind
+from apis.copyhold.subject import SubjectKind
+from apis.meta import GROUP, Manifest, text_at
+from apis.reasons import Reason
+from policy.kube import quantity
+from policy.permits.notifications.summary import joined
+
+WARNINGS = (Reason.REVIEWER_ROLE_MISSING, Reason.JOB_QUOTA_LOW, Reason.ACCOUNT_EXPOSED)
+"""The types of the conditions that a template has while the warning applies."""
+
+_JOBS = "count/jobs.batch"
+_SPARE_JOBS = 2  # for a permit and its follow-up
+_SPARE_SHARE = 0.1
+
+
+def identity_of(approver: Manifest) -> Manifest:
+    """The subject of a SubjectAccessReview. Kubernetes does not know the groups of a user, or the members of a group."""
+    name, groups = approver["name"], ["system:authenticated"]
+    if approver["kind"] == SubjectKind.GROUP:
+        return {"groups": [name, *groups]}
+    if approver["kind"] == SubjectKind.SERVICE_ACCOUNT:
+        namespace = name.removeprefix("system:serviceaccount:").partition(":")[0]
+        groups += ["system:serviceaccounts", f"system:serviceaccounts:{namespace}"]
+    return {"user": name, "groups": groups}
+
+
+def review_permissions(template: Manifest, namespace: str) -> list[Manifest]:
+    """The `resourceAttributes` of which a reviewer needs one. The namespace "" stands for all."""
+    permissions = [{"verb": "patch", "resource": "resourcepermits", "subresource": "status"}]
+    if template["kind"] == TemplateKind.LOCAL:
+        permissions.append({"verb": REVIEW, "resource": "resourcepermittemplates", "name": template["metadata"]["name"]})
+    return [permission | {"group": GROUP, "namespace": namespace} for permission in permissions]
+
+
+def reviewer_warning(template: Manifest, lacking: Sequence[tuple[Manifest, str]]) -> str:
+    """The message for these approvers, each with a namespace in which it may not review. Empty if there are none."""
+    if not lacking:
+        return ""
+    names = joined([f"{approver['kind']} {approver['name']} in namespace {namespace}" for approver, namespace in lacking], 600)
+    if template["kind"] == TemplateKind.LOCAL:
+        remedy = "bind the ClusterRole copyhold-permit-local-reviewer to each"
+    else:
+        remedy = "bind the ClusterRole copyhold-permit-reviewer to each in all namespaces that spec.namespaceSelectors selects"
+    return (
+        f"spec.approvals.approvers: no reviewer role is bound to {names}, so a request may wait in vain: {remedy} "
+        "(Copyhold cannot see which users are in a group)"
+    )
+
+
+def job_shortage(quota: Manifest) -> str:
+    """Describe a ResourceQuota whose Jobs are used up, or nearly. Empty for any other."""
+    limit = text_at(quota, "spec", "hard", _JOBS)
+    if not limit or quota["spec"].get("scopes") or quota["spec"].get("scopeSelector"):  # no scope matches a Job
+        return ""
+    used = text_at(quota, "status", "used", _JOBS) or "0"
+    allowed = quantity.parse(limit).approximate()
+    if allowed - quantity.parse(used).approximate() >= max(_SPARE_JOBS, allowed * _SPARE_SHARE):
+        return ""
+    return f"ResourceQuota {quota['metadata']['namespace']}/{quota['metadata']['name']} ({used} of {limit})"
+
+
+def quota_warning(template: Manifest, namespaces: Sequence[str], shortages: Mapping[str, str]) -> str:
+    """The message for the `shortages`, by namespace, where the template is offered or has a fixed target. May be empty."""
+    places = set(namespaces)
+    if template["kind"] == TemplateKind.GLOBAL:  # a tenant must not learn about the quotas of others
+        targets = (target for group in template["spec"]["resources"] for target in group.get("targets") or ())
+        places.update(text_at(target, "metadata", "namespace") for target in targets)
+    quotas = [shortages[namespace] for namespace in sorted(places & shortages.keys())]
+    if not quotas:
+        return ""
+    return (
+        f"spec.failSafe: a permit fails without room for its Job, and {_JOBS} is nearly or fully used in {joined(quotas, 600)}: "
+        "raise the quota, or remove failSafe"
+    )
