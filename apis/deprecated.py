@@ -3,6 +3,8 @@
 import sys
 import warnings
 from collections.abc import Callable, Sequence
+from copy import copy
+from dataclasses import is_dataclass
 from functools import reduce, wraps
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
@@ -97,6 +99,9 @@ def _add_aliases(cls: Any, paths: dict[str, str]) -> None:
             kwargs[paths[old]] = given.pop(old)
         init(self, *args, **kwargs)
         for old, value in given.items():
+            first = paths[old].partition(".")[0]
+            if is_dataclass(self):  # after `dataclasses.replace`, it shares that attribute with the original
+                object.__setattr__(self, first, copy(getattr(self, first)))
             object.__setattr__(self, old, value)
 
     cls.__init__ = construct

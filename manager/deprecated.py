@@ -2,16 +2,24 @@
 
 import re
 from collections.abc import Callable
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
 from apis.intent import WriteOptions
+from manager.app import settings as replica
+from manager.cli import up
+from manager.cli.plan_sources import PlanSources
+from manager.examples.runner import ExampleOptions
+from manager.inspect import planner
 from manager.reconcile.context import Clock, Observer, ReconcileContext
 from manager.reconcile.planning.plan_context import PlanContext
 from manager.render import jinja
 from manager.render.taint import CheckedText, Tainted
 from manager.render.text import Unreadable, document
 from manager.stakater.rendering import TemplateSource
+from policy.account import Accounts
+from policy.settings import FLAGS, ControllerSettings, assumed_settings
 from policy.stakater.v2labels import KEEP
 
 
@@ -37,12 +45,29 @@ def _desk(cluster: Any, around: Any, now: Any, monotonic: Any, **given: Any) -> 
     answers = {"holds": True, "grace": 0.0, "urgent": frozenset(), "watch": None, "unwatched": (), "settled": None}
     defaults = {name: lambda *_, answer=answer: answer for name, answer in answers.items()}
     scheduler = SimpleNamespace(plan_context=around, latest=lambda parent: parent, **(defaults | given))
-    return ReconcileContext(cluster, Clock(now, monotonic), scheduler, observer, **limits)
+    return ReconcileContext(
+        cluster, Clock(now, monotonic), scheduler, observer, ControllerSettings(patience=0.0).with_flags(**limits)
+    )
 
 
-def _surroundings(world: Any, records_say: Any, **given: Any) -> PlanContext:
+def _surroundings(world: Any, accounts: Accounts, records_say: Any, **given: Any) -> PlanContext:
     source = TemplateSource(**{name: given.pop(name) for name in ("templates", "catch_up", "charts") if name in given})
-    return PlanContext(reader=world, created_by=records_say, instances=source, **given)
+    return PlanContext(reader=world, settings=ControllerSettings(accounts), created_by=records_say, instances=source, **given)
+
+
+def _with_controller(present: type, parameters: str, base: Callable[[], ControllerSettings] = ControllerSettings) -> type:
+    """An adapter for a class whose settings have moved to its field `controller`."""
+
+    def build(**given: Any) -> object:
+        accounts = Accounts(families=given.pop("accounts", {}))
+        flags = {name: given.pop(name) for name in FLAGS.intersection(given)}
+        return present(controller=replace(base(), accounts=accounts).with_flags(**flags), **given)
+
+    return _adapter(present, parameters, build)
+
+
+def _planner(world: Any, accounts: Accounts, **given: Any) -> planner.Planner:
+    return planner.Planner(reader=world, settings=replace(assumed_settings(), accounts=accounts), **given)
 
 
 def reads_back(text: str) -> bool:
@@ -75,6 +100,22 @@ Surroundings = _adapter(
     PlanContext,
     "world renderer schemas tenancy accounts index exists records_say optimistic note templates catch_up charts",
     _surroundings,
+)
+Planner = _adapter(planner.Planner, "world renderer schemas accounts preview now progress charts", _planner)
+Settings = _with_controller(
+    replica.Settings,
+    "kubeconfig context default_account allowed_accounts families kinds keeps template_account take_over helm chart_addresses "
+    "namespace listen identity leases workers width render_workers admission_url admission_service admission_listen "
+    "admission_certificate",
+)
+UpSettings = _with_controller(
+    up.UpSettings, "load data port kubeconfig default_account namespace families template_account helm chart_addresses"
+)
+RunOptions = _with_controller(ExampleOptions, "keep default_account namespace admission accounts helm chart_addresses")
+View = _with_controller(
+    PlanSources,
+    "paths kubeconfig context default_account allowed_accounts namespace template_account helm chart_addresses",
+    assumed_settings,
 )
 Manner = _adapter(
     WriteOptions, "retain take owner yields ignore repair salt secret", lambda **given: WriteOptions(**given, keep=KEEP)

@@ -11,7 +11,7 @@ from apis.values import value_class
 from manager.app.local_webhook import LocalWebhook, serve_webhook
 from manager.app.wiring import WiredController
 from manager.controller.cache import Cache
-from manager.controller.controller import Controller, Options
+from manager.controller.controller import Controller
 from manager.election.elector import Elector, NoElection
 from manager.kube.client import ApiCluster
 from manager.reconcile.actions.outcome import Outcome
@@ -20,9 +20,10 @@ from manager.reconcile.state import ParentState
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
-from manager.render.wire import TEMPLATE_STEPS, WorkerLimits
+from manager.render.wire import WorkerLimits
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
+from policy.settings import ControllerSettings
 
 Settled = Callable[[ParentState, Outcome], None]
 """Receives the outcome of each decision about a target."""
@@ -61,14 +62,13 @@ class Wiring:
     """
 
     endpoint: Endpoint
-    options: Options = field(default_factory=Options)
+    settings: ControllerSettings = field(default_factory=ControllerSettings)
     elector: Elector = field(default_factory=NoElection)
     observer: Observer = field(default_factory=Observer)
     settled: Settled = lambda _state, _outcome: None
     clock: OffsetClock = field(default_factory=OffsetClock)
     webhook: LocalWebhook | None = None
     charts: Charts | None = None
-    max_template_steps: int = TEMPLATE_STEPS
 
 
 @asynccontextmanager
@@ -77,30 +77,25 @@ async def in_process(wiring: Wiring, begun: Callable[[Cache], None] = lambda _ca
 
     `begun` receives the cache before it is filled, because an elector may need it.
     """
+    settings = wiring.settings
     async with AsyncExitStack() as stack:
         client = Client(wiring.endpoint)
         stack.push_async_callback(client.close, 1.0)
         cluster = ApiCluster(client)
-        renderer = Renderer(limits=WorkerLimits(template_steps=wiring.max_template_steps))
+        renderer = Renderer(limits=WorkerLimits.of(settings))
         stack.push_async_callback(renderer.close)
         permits = None
         if wiring.webhook is not None:
             permits = await stack.enter_async_context(
                 serve_webhook(
-                    wiring.webhook,
-                    cluster,
-                    renderer,
-                    wiring.clock,
-                    wiring.options.families,
-                    wiring.options.accounts,
-                    wiring.options.platform,
+                    wiring.webhook, cluster, renderer, wiring.clock, settings.families, settings.accounts, settings.platform
                 )
             )
         controller = InProcess(
             cluster,
             renderer,
             Schemas(cluster.get_raw),
-            wiring.options,
+            settings,
             elector=wiring.elector,
             observer=replace(wiring.observer, settled=wiring.settled),
             now=wiring.clock,

@@ -37,13 +37,13 @@ class Leases:
         if settings.leases:
             self._elector = LeaseElector(
                 lambda: _lease_client(settings),
-                settings.namespace,
+                settings.controller.namespace,
                 settings.identity,
                 gained=self._gained,
                 lost=self._lost,
                 drain=self._drain,
                 shards=SHARDS,
-                group=ElectionGroup.of(settings.kinds, settings.families),
+                group=ElectionGroup.of(settings.controller.kinds, settings.controller.families),
                 terms=settings.terms,
                 on_rewound=on_rewound,
             )

@@ -7,11 +7,9 @@ from datetime import UTC, datetime
 
 import structlog
 
-from apis.intent import Family
 from apis.kind import parents
 from apis.problems import Gone, Problem, Stale
 from apis.values import value_class
-from manager.controller.controller import Options
 from manager.election.elector import Elector, NoElection
 from manager.election.group import PART_OF, ElectionGroup
 from manager.election.liveness import alive
@@ -19,7 +17,8 @@ from manager.kube.interfaces import Cluster
 from manager.kube.published_settings import ALL_KINDS, BINDINGS, NAME, controller_namespace, read_binding
 from manager.kube.resources import CONFIG_MAPS, LEASES
 from manager.transport.agent import VERSION
-from policy.published_settings import PublishedSettings
+from policy.published_settings import AFFECTED_KINDS, PublishedSettings
+from policy.settings import ControllerSettings
 
 log = structlog.get_logger("copyhold")
 
@@ -33,28 +32,12 @@ RETRY = 1.0
 """Seconds until a replica checks again whether it has the shard, or repeats a write that another controller has overtaken."""
 
 
-def settings_of(
-    options: Options, max_template_steps: int, *, allow_chart_digest_mismatch: bool, leases: bool = False
-) -> PublishedSettings:
+def settings_of(settings: ControllerSettings, *, leases: bool = False) -> PublishedSettings:
     """The values to publish. Only the readers validate them, so that no value can stop the controller."""
-    accounts = options.accounts
-    kinds = [kind for kind in parents(options.families) if options.kinds is None or kind in options.kinds]
-    return PublishedSettings.model_construct(
-        version=VERSION,
-        kinds=tuple(sorted(kind.crd_name for kind in kinds)),
-        default_account=accounts.default,
-        allowed_accounts=tuple(sorted(accounts.allowed, key=str)),
-        template_account=accounts.families.get(Family.V1) or accounts.families.get(Family.LEGACY),
-        template_v2_account=accounts.families.get(Family.V2),
-        tenants=options.tenants,
-        confirm_data_deletion=options.confirm_data_deletion,
-        max_tenant_targets=options.max_tenant_targets,
-        max_template_steps=max_template_steps,
-        allow_chart_digest_mismatch=allow_chart_digest_mismatch,
-        leases=leases,
-        platform=options.platform,
-        permit_keep_for=options.permit_keep_for,
-    )
+    kinds = [kind for kind in parents(settings.families) if settings.kinds is None or kind in settings.kinds]
+    names = tuple(sorted(kind.crd_name for kind in kinds))
+    values = {name: getattr(settings, name) for name in AFFECTED_KINDS}
+    return PublishedSettings.model_construct(version=VERSION, kinds=names, leases=leases, **values)
 
 
 @value_class

@@ -8,6 +8,7 @@ import signal
 import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import Any
@@ -38,7 +39,7 @@ from manager.app.settings import Settings
 from manager.app.startup import Startup
 from manager.app.wiring import WiredController
 from manager.common.progress import ended
-from manager.controller.controller import TENANT_WORKERS, Controller, Options
+from manager.controller.controller import TENANT_WORKERS, Controller
 from manager.controller.informers import NOT_STARTED
 from manager.election.elector import Elector as Holder
 from manager.election.elector import NoElection
@@ -134,19 +135,19 @@ async def replica(
         metrics, guard = probes.metrics, guard or RestoreGuard()
         guard.restored.add_done_callback(lambda _restored: None if failed.done() else failed.set_result(None))
         electing = Leases(settings, metrics, guard.rewound)
-        spare = (1 + TENANT_WORKERS) * settings.workers * settings.width
+        spare = (1 + TENANT_WORKERS) * settings.controller.workers * settings.controller.width
         client = GuardedClient(endpoint, guard, spare=spare, gate=electing.gate)
         stack.push_async_callback(client.close)
         clock = ServerTime(_utc_now, time.monotonic)
         cluster = ApiCluster(client, observer=request_observer(metrics), heard=clock.heard, warn=_warn)
         recorder = Recorder(cluster, metrics, instance=settings.identity)
-        budget = memory.budget(settings.render_workers, charts=settings.families != NATIVE)
+        budget = memory.budget(settings.render_workers, charts=settings.controller.families != NATIVE)
         renderer = Renderer(
             workers=budget.render.count,
-            limits=WorkerLimits(
+            limits=replace(
+                WorkerLimits.of(settings.controller),
                 memory=budget.render.each,
                 resident=min(WorkerLimits().resident, budget.render.each // 2),
-                template_steps=settings.max_template_steps,
             ),
             rendered=metrics.rendered,
             restarted=metrics.render_worker_restarted,
@@ -158,25 +159,26 @@ async def replica(
         charts = _charts(settings, endpoint, stack, budget)
         webhook = WebhookStatus(metrics.reviewed)
         probes.checks = {Check.RUNNING: lambda: startup.waiting or [NOT_STARTED]}
-        await startup.step("checking the CRDs", lambda: _check_kinds(cluster, settings.families))
+        await startup.step("checking the CRDs", lambda: _check_kinds(cluster, settings.controller.families))
         standing = await startup.step("checking the Kubernetes version", lambda: _fallback_policies(cluster, settings))
         await startup.step("checking the permissions", lambda: preflight.check(cluster))
         if not settings.take_over:
-            await startup.step("looking for Template Operator", lambda: coexistence.check(cluster, settings.families, clock))
+            await startup.step(
+                "looking for Template Operator", lambda: coexistence.check(cluster, settings.controller.families, clock)
+            )
         await startup.step("writing the admission policies", lambda: _sync_policies(cluster, settings, NoElection()))
         served = (
             await startup.step("reading the signing keys", lambda: _enable_permits(permits, settings))
             if settings.native
             else None
         )
-        options = _options(settings)
         controller = WiredController(
             cluster,
             renderer,
             Schemas(cluster.get_raw),
-            options,
+            replace(settings.controller, memory_limit=memory.container_limit()),
             elector=electing.holder,
-            observer=build_observer(recorder, metrics, TemplateMetrics(metrics.registry, settings.families)),
+            observer=build_observer(recorder, metrics, TemplateMetrics(metrics.registry, settings.controller.families)),
             keep_policies=None if standing else lambda: _sync_policies(cluster, settings, electing.holder),
             now=clock,
             permits=served,
@@ -186,7 +188,11 @@ async def replica(
         if settings.admission is None:
             unregistered.add(name_of(Family.V2))
         else:
-            asked = dict(template_handlers(cluster, settings.families, settings.accounts, settings.admission_missing_template))
+            asked = dict(
+                template_handlers(
+                    cluster, settings.controller.families, settings.controller.accounts, settings.admission_missing_template
+                )
+            )
             if settings.native:
                 asked |= handlers(
                     cluster,
@@ -195,22 +201,24 @@ async def replica(
                     clock,
                     policies=standing,
                     cache=controller.cache,
-                    platform=settings.platform,
+                    platform=settings.controller.platform,
                 )
-            installed = await startup.step("checking the permissions", lambda: installed_condition(cluster, settings.namespace))
+            installed = await startup.step(
+                "checking the permissions", lambda: installed_condition(cluster, settings.controller.namespace)
+            )
             serving = partial(
                 serve,
                 cluster,
                 settings.admission,
                 asked,
-                namespace=settings.namespace,
+                namespace=settings.controller.namespace,
                 holds=partial(electing.holder.holds, POLICIES),
                 unregistered=unregistered,
                 reach=WebhookScope(installed=installed),
                 owned=True,
                 status=webhook,
                 asked=WebhookSelection(
-                    settings.native, standing if settings.native else (), partial(configurations, settings.families)
+                    settings.native, standing if settings.native else (), partial(configurations, settings.controller.families)
                 ),
             )
             await startup.step("registering the webhooks", lambda: stack.enter_async_context(serving()))
@@ -233,8 +241,8 @@ async def replica(
         work = _compare_clocks(clock), contact.run(), probes.report(min(1.0, settings.terms.retry), electing.follow)
         tasks = list(map(asyncio.create_task, work))
         # No health check covers these tasks: the controller works without them.
-        publishing = asyncio.create_task(_publisher(cluster, settings, options, electing.holder).run(), name="settings")
-        recognising = asyncio.create_task(log_platform(cluster, settings.platform), name="platform")
+        publishing = asyncio.create_task(_publisher(cluster, settings, electing.holder).run(), name="settings")
+        recognising = asyncio.create_task(log_platform(cluster, settings.controller.platform), name="platform")
         for task in (*tasks, publishing, recognising):
             stack.callback(task.cancel)
         probes.checks = {
@@ -253,39 +261,18 @@ async def replica(
             draining.push_async_callback(asyncio.wait, [asyncio.create_task(webhook.server.drain())])
 
 
-def _options(settings: Settings) -> Options:
-    return Options(
-        settings.accounts,
-        settings.workers,
-        settings.width,
-        families=settings.families,
-        kinds=settings.kinds,
-        keeps=settings.keeps,
-        account_grace=settings.account_grace,
-        confirm_data_deletion=settings.confirm_data_deletion,
-        max_tenant_targets=settings.max_tenant_targets,
-        memory_limit=memory.container_limit(),
-        tenants=settings.tenants,
-        platform=settings.platform,
-        permit_keep_for=settings.permit_keep_for,
-    )
-
-
-def _publisher(cluster: Cluster, settings: Settings, options: Options, holder: Holder) -> Publisher:
-    mismatch = settings.allow_chart_digest_mismatch
-    published = settings_of(options, settings.max_template_steps, allow_chart_digest_mismatch=mismatch, leases=settings.leases)
-    return Publisher(cluster, settings.namespace, published, ElectionGroup.of(settings.kinds), holder)
+def _publisher(cluster: Cluster, settings: Settings, holder: Holder) -> Publisher:
+    published = settings_of(settings.controller, leases=settings.leases)
+    return Publisher(cluster, settings.controller.namespace, published, ElectionGroup.of(settings.controller.kinds), holder)
 
 
 def _charts(settings: Settings, endpoint: Endpoint, stack: contextlib.AsyncExitStack, budget: Budget) -> Charts | None:
     """The Helm renderer, if an API group with charts is enabled. It refuses to pull from the API server's address."""
-    if settings.families == NATIVE:
+    if settings.controller.families == NATIVE:
         return None
     servers = [endpoint.host, *filter(None, [os.environ.get("KUBERNETES_SERVICE_HOST")])]
-    charts = Charts(
-        settings.helm,
-        allowed=settings.chart_addresses,
-        allow_digest_mismatch=settings.allow_chart_digest_mismatch,
+    charts = Charts.of(
+        settings.controller,
         servers=servers,
         limits=HelmLimits(data=budget.helm.each),
         pulls=PullLimits(memory=budget.pull.each),
@@ -338,14 +325,14 @@ async def _sync_policies(cluster: Cluster, settings: Settings, holder: Holder) -
     """
     if not holder.holds(POLICIES):
         return
-    owners = await find_owners(cluster, settings.namespace)
+    owners = await find_owners(cluster, settings.controller.namespace)
     written = await keep(
         cluster,
-        manager_namespace=settings.namespace,
-        allowed=settings.accounts.nameable,
+        manager_namespace=settings.controller.namespace,
+        allowed=settings.controller.accounts.nameable,
         families=settings.guarded,
         owners=owners,
-        platform=settings.platform,
+        platform=settings.controller.platform,
     )
     if written:
         log.info("admission policies written", names=list(written))
@@ -358,10 +345,10 @@ async def _fallback_policies(cluster: ApiCluster, settings: Settings) -> tuple[A
     await fallback.check(cluster, served=settings.admission is not None)
     log.info("this API server has no ValidatingAdmissionPolicy: the webhook enforces the policies instead")
     ours = policies(
-        manager_namespace=settings.namespace,
-        allowed=settings.accounts.nameable,
+        manager_namespace=settings.controller.namespace,
+        allowed=settings.controller.accounts.nameable,
         families=settings.guarded,
-        platform=settings.platform,
+        platform=settings.controller.platform,
     )
     return tuple(policy for policy in ours if not policy.native)
 
@@ -391,11 +378,20 @@ def _permits(cluster: Cluster, settings: Settings, clock: ServerTime, recorder: 
         metrics.permit(Ref.of(permit), phase, overdue=overdue)
 
     observer = PermitObserver(transition, stands, metrics.approved, metrics.removed)
-    keyring, receivers = Keyring(cluster, settings.namespace, clock), settings.notification_secrets
+    keyring, receivers = Keyring(cluster, settings.controller.namespace, clock), settings.notification_secrets
     notifier = Notifier(
-        cluster, settings.namespace, receivers, keyring, metrics.notifications, clock, settings.cluster_name, settings.console_url
+        cluster,
+        settings.controller.namespace,
+        receivers,
+        keyring,
+        metrics.notifications,
+        clock,
+        settings.cluster_name,
+        settings.console_url,
     )
-    return Permits(keyring, settings.namespace, template_reader(cluster), observer, notifier=notifier if receivers else None)
+    return Permits(
+        keyring, settings.controller.namespace, template_reader(cluster), observer, notifier=notifier if receivers else None
+    )
 
 
 def _warn(text: str) -> None:

@@ -12,7 +12,7 @@ from apis.kind import Kind, parents
 from manager.app.periodic import keeping_keys, sweeping
 from manager.controller.cache import Cache
 from manager.controller.cache_sync import catch_up
-from manager.controller.controller import Controller, Extensions, Options
+from manager.controller.controller import Controller, Extensions
 from manager.controller.generated_roles import GeneratedRoleLoop
 from manager.controller.status_loop import StatusLoop
 from manager.controller.tenant_status import TenantStatusLoop
@@ -36,6 +36,7 @@ from manager.stakater.families import DROP_IN, LOOPS, InstanceReconciler, Status
 from manager.stakater.generated.store import RenderingStore
 from manager.stakater.rendering import TemplateSource
 from manager.stakater.v1.hooks import HOOKS
+from policy.settings import ControllerSettings
 from policy.tenancy import TenantSource
 
 
@@ -47,7 +48,7 @@ class WiredController(Controller):
         cluster: Cluster,
         renderer: Renderer,
         schemas: Schemas,
-        options: Options,
+        settings: ControllerSettings,
         *,
         elector: Elector | None = None,
         observer: Observer | None = None,
@@ -57,26 +58,26 @@ class WiredController(Controller):
         charts: Charts | None = None,
     ) -> None:
         self.permits = permits
-        cache = Cache(tenant_source=options.tenants, reserved_patterns=options.platform.reserved_namespaces)
+        cache = Cache(tenant_source=settings.tenants, reserved_patterns=settings.platform.reserved_namespaces)
         elector, observer = elector or NoElection(), observer or Observer()
         shared = isinstance(elector, ShardedElection)  # with any other elector, this process never takes over other parents
         common = cluster, cache, elector, now
         reconcilers: dict[Kind, Reconciler] = {kind: ResourceReconciler() for kind in parents() if not kind.traits.temporary}
         reconcilers |= dict.fromkeys(parents(DROP_IN), InstanceReconciler())
-        renderings = RenderingStore(cluster, options.accounts.manager_namespace, writer=cluster)
-        swept = renderings.namespace if options.families & DROP_IN else ""
+        renderings = RenderingStore(cluster, settings.namespace, writer=cluster)
+        swept = renderings.namespace if settings.families & DROP_IN else ""
         tasks: list[Callable[[], Coroutine[Any, Any, None]]] = [
             lambda: sweeping(cluster, self.index, cache, elector, permits, swept)
         ]
         self._roles = GeneratedRoleLoop(*common, lambda uid: self.queue.add(uid, {NO_UNIT}))
         listeners = Listeners(parent_changed=self._roles.parent_changed)
         status_loops: list[StatusLoop[Any]] = [self._roles]
-        if options.keeps and options.tenants is TenantSource.COPYHOLD:
+        if settings.keeps and settings.tenants is TenantSource.COPYHOLD:
             tenants = TenantStatusLoop(*common)
             status_loops.append(tenants)
             listeners |= {"tenant_changed": tenants.changed}
-        if options.keeps:
-            enabled = options.families & DROP_IN
+        if settings.keeps:
+            enabled = settings.families & DROP_IN
             loops = StatusLoops(
                 {one: LOOPS[one](*common, lambda: self.scheduler.plan_context(), observer.kept) for one in enabled}
             )
@@ -87,13 +88,13 @@ class WiredController(Controller):
                 *common,
                 renderer.check,
                 observer.template,
-                accounts=options.accounts,
+                accounts=settings.accounts,
                 watch_accounts=lambda changed, listed: self.informers.accounts(changed, listed),
             )
-            reconcilers[PERMIT] = PermitReconciler(replace(permits, keep_for=options.permit_keep_for), now)
+            reconcilers[PERMIT] = PermitReconciler(replace(permits, keep_for=settings.permit_keep_for or ""), now)
             status_loops.append(templates)
             tasks.append(partial(keeping_keys, permits.keyring))
-            if (notifier := permits.notifier) is not None and (options.kinds is None or PERMIT in options.kinds):
+            if (notifier := permits.notifier) is not None and (settings.kinds is None or PERMIT in settings.kinds):
                 tasks.append(lambda: notifier.run(elector.holds, self.queue.add, cache))
             listeners |= {"template_changed": templates.changed, "spaces_changed": templates.moved}
             self.leftovers = LeftoverLoop(elector, permits.observer, standby=shared)
@@ -112,7 +113,7 @@ class WiredController(Controller):
         pruners = dict.fromkeys(parents(DROP_IN - {Family.V2}), HOOKS.finalize) | {PERMIT: revoke}
         standby = PermitStandby(permits.keyring) if permits is not None and shared else None
         extensions = Extensions(reconcilers, tasks, source, listeners, pruners, standby)
-        super().__init__(cluster, renderer, schemas, options, extensions, cache, elector, observer, now, keep_policies)
+        super().__init__(cluster, renderer, schemas, settings, extensions, cache, elector, observer, now, keep_policies)
 
     async def start(self) -> None:
         """Like `Controller.start`. It also watches the generated roles."""

@@ -37,7 +37,7 @@ async def check_new_accounts(session: Session, planner: Planner, parents: Sequen
     if not new:
         return
     # The plan names the omissions.
-    world = (await gather(planner.reader, planner.tenants, lambda _omission: None, planner.platform)).tenancy
+    world = (await gather(planner.reader, planner.settings, lambda _omission: None)).tenancy
     for account, parent in new.items():
         if world.unknown or account.namespace in world.owner:
             whose = "may belong to a Tenant" if world.unknown else f"belongs to Tenant {world.owner[account.namespace]}"

@@ -26,6 +26,7 @@ from policy.capsule.hand_over import UPGRADE, argument, status_account, unrender
 from policy.capsule.rbac import account_of
 from policy.plan.decide import Decision, Owner
 from policy.rbac.permissions import WRITE
+from policy.settings import assumed_settings
 from policy.ssa.fields import at, steps
 from policy.ssa.ownership import observe
 from policy.ssa.payload import Desired
@@ -71,7 +72,8 @@ class Preflight:
         reader = Overlay(self.cluster, Folder(Found(parent.object, str(parent)) for parent in together))
         accounts = Accounts(allowed=frozenset({account_of(self.successor)}))  # admission checks reserved namespaces
         schemas, now = Schemas(self.cluster.get_raw), datetime.now(UTC)
-        planner = Planner(reader, renderer, schemas, accounts, preview, now, tenants=TenantSource.CAPSULE)
+        settings = replace(assumed_settings(), accounts=accounts, tenants=TenantSource.CAPSULE)
+        planner = Planner(reader, renderer, schemas, settings, preview, now)
         return (await plan(planner, [argument(self.successor)]))[0]
 
     async def _difference(self, target: PlannedTarget, desired: Desired, predecessor: Predecessor, *, listed: bool) -> str:

@@ -49,13 +49,12 @@ from manager.cli.render import render
 from manager.cli.rollout import rollout
 from manager.cli.run import run
 from manager.cli.schemas import schemas
+from manager.cli.settings_flags import with_settings
 from manager.cli.status.commands import confirm, status
 from manager.cli.uninstall import uninstall
 
 if TYPE_CHECKING:
-    from apis.intent import Identity
-    from policy.chart_addresses import Network
-    from policy.tenancy import TenantSource
+    from policy.settings import ControllerSettings
 
 
 def own_version() -> str:
@@ -172,15 +171,8 @@ def crds(groups: tuple[str, ...], selectable_fields: bool = False) -> int:
 @namespace_option
 @confirm_data_option
 @failing_plainly
-def up(
-    load: tuple[str, ...],
-    data: Path | None,
-    port: int,
-    kubeconfig: Path | None,
-    default_account: Identity | None,
-    namespace: str,
-    **templates: Any,
-) -> int:
+@with_settings()
+def up(**given: Any) -> int:
     """Start a local cluster with Copyhold, to try it with kubectl.
 
     The cluster is an API server inside this process. It needs no Docker and runs no containers. When the files are loaded, the
@@ -206,7 +198,7 @@ def up(
     from manager.telemetry.log import configure
 
     configure("error")
-    return in_loop(work(UpSettings(load, data, port, kubeconfig, default_account, namespace, **templates)))
+    return in_loop(work(UpSettings(**given)))
 
 
 @main.command()
@@ -239,23 +231,16 @@ def up(
     " port on 127.0.0.1.",
 )
 @failing_plainly
+@with_settings()
 def test(
+    controller: ControllerSettings,
     folders: tuple[str, ...],
     output: str,
     keep: bool,
     timeout: float,
-    default_account: Identity | None,
-    template_account: Identity | None,
-    template_v2_account: Identity | None,
-    helm: tuple[str, ...],
-    chart_addresses: tuple[Network, ...],
-    allow_chart_digest_mismatch: bool,
-    max_template_steps: int,
-    namespace: str,
     admission_url: str | None,
     kubeconfig: str | None,
     context: str | None,
-    tenants: TenantSource | None,
 ) -> int:
     """Test parents by running the steps in a folder's expect.yaml.
 
@@ -277,28 +262,13 @@ def test(
     from manager.admission.serve import serving
     from manager.app.local_webhook import LOOPBACK
     from manager.cli.test import read_all, run_examples
-    from manager.examples.runner import RunOptions
+    from manager.examples.runner import ExampleOptions
     from manager.telemetry.log import configure
-    from policy.account import by_family
 
     configure("error")
     examples = read_all(folders)
     admission = serving(admission_url or "", "", "", "") or LOOPBACK
-    accounts = by_family(template_account, template_v2_account)
-    run_options = RunOptions(
-        keep,
-        default_account,
-        namespace,
-        admission,
-        accounts,
-        helm,
-        chart_addresses,
-        allow_chart_digest_mismatch,
-        say_warning,
-        leaving=timeout,
-        max_template_steps=max_template_steps,
-        tenants=tenants,
-    )
+    run_options = ExampleOptions(controller, keep, admission, say_warning, leaving=timeout)
     return in_loop(run_examples(examples, output, run_options, kubeconfig, context))
 
 

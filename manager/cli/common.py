@@ -22,6 +22,7 @@ from manager.cli.help_sections import ControllerOption, Sectioned
 from manager.cli.kubectl_syntax import in_click_syntax
 from manager.common.frontends import MANAGER as MANAGER
 from manager.common.frontends import plain as plain
+from policy.defaults import MAX_TENANT_TARGETS
 
 if TYPE_CHECKING:
     from asyncio import TimerHandle
@@ -39,8 +40,6 @@ T = TypeVar("T")
 
 ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 NAMESPACE = "copyhold-system"
-TENANT_TARGETS = 50_000
-"""The value of `MAX_TENANT_TARGETS`, whose module is too slow to import for `--help`."""
 NEEDS_USER = 3
 """The exit code of `apply`, `status` and `confirm` for a parent that waits for a user."""
 
@@ -112,7 +111,7 @@ tenant_targets_option = click.option(
     "--max-tenant-targets",
     cls=ControllerOption,
     type=click.IntRange(min=1),
-    default=TENANT_TARGETS,
+    default=MAX_TENANT_TARGETS,
     show_default=True,
     help="The number of targets that the TenantResources of one Tenant may have. Further ones are not created.",
 )

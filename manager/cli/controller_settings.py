@@ -1,6 +1,6 @@
 """Reads the controller's published settings for a command, and reports what may make the command's result differ."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from pydantic.alias_generators import to_camel
@@ -11,20 +11,21 @@ from manager.kube.interfaces import ClusterReader
 from manager.kube.published_settings import NAME, controller_namespace, read_binding, read_settings
 from manager.transport.agent import VERSION
 from policy.published_settings import PublishedSettings, combine
+from policy.settings import ControllerSettings
 
 
-async def controller_settings(cluster: ClusterReader, explicit: Collection[str]) -> dict[str, Any]:
-    """The known settings by the names of their options, without the `explicit` ones. Raises Unavailable."""
+async def controller_settings(cluster: ClusterReader, settings: ControllerSettings) -> ControllerSettings:
+    """`settings` with the published value of each flag that is not explicit. Raises Unavailable."""
     namespace, controllers = await find_controllers(cluster)
     values: dict[str, Any] = {"namespace": namespace} if namespace else {}
     if controllers:
         combined = combine(controllers)
         values |= combined.values
         for name, kind in combined.disputed.items():
-            if name not in explicit:
+            if name not in settings.explicit:
                 fault = f"ConfigMap {namespace}/{NAME}: the controllers differ in {to_camel(name)}"
                 say(f"copyhold: warning: {fault}, and the value for {kind.kind}s is used: for other parents, pass the flag")
-    return {name: value for name, value in values.items() if name not in explicit}
+    return settings.with_flags(**{name: value for name, value in values.items() if name not in settings.explicit})
 
 
 async def find_controllers(cluster: ClusterReader) -> tuple[str, Sequence[PublishedSettings]]:

@@ -10,7 +10,7 @@ import click
 
 from manager.cli.common import FILE, account
 from manager.cli.help_sections import ControllerOption
-from manager.render.wire import TEMPLATE_STEPS
+from policy.defaults import TEMPLATE_STEPS
 
 if TYPE_CHECKING:
     from apis.intent import Family

@@ -5,19 +5,17 @@ from __future__ import annotations
 import shlex
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from functools import wraps
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 import click
-from click.core import ParameterSource
 
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.cli.common import (
-    TENANT_TARGETS,
     Misused,
     allowed_accounts_option,
     cluster_options,
@@ -39,19 +37,17 @@ from manager.cli.family_options import (
     template_v2_account_option,
     tenants_option,
 )
-from manager.cli.platform_options import chosen_preset, platform_option
-from manager.render.wire import TEMPLATE_STEPS, WorkerLimits
+from manager.cli.platform_options import platform_option
+from manager.cli.settings_flags import with_settings
+from manager.render.wire import WorkerLimits
 
 if TYPE_CHECKING:
-    from apis.intent import Family, Identity
     from manager.dryrun.manifests import Found
     from manager.inspect.plan import Planner
     from manager.kube.client import ApiCluster
     from manager.kube.interfaces import ClusterReader, Resource
     from manager.render.pool import Renderer
-    from policy.account import Accounts
-    from policy.chart_addresses import Network
-    from policy.platforms import Preset
+    from policy.settings import ControllerSettings
     from policy.tenancy import TenantSource
 
 files_option = file_options(
@@ -76,22 +72,27 @@ _PLACES = ("paths", "kubeconfig", "context")
 
 
 def source_options(command: Callable[..., None]) -> Callable[..., None]:
-    """Add the options from which a `PlanSources` is built. The command also gets the argument `explicit`."""
+    """Add the options from which a `PlanSources` is built."""
 
     @wraps(command)
-    def with_explicit(**given: Any) -> None:
+    def checked(**given: Any) -> None:
         if impersonation()[0] is not None and PlanSources(**{name: given[name] for name in _PLACES}).offline:
             raise Misused("--as needs a cluster, but -f alone reads none: add --context")
-        source = click.get_current_context().get_parameter_source
-        command(explicit=frozenset(name for name in given if source(name) is not ParameterSource.DEFAULT), **given)
+        command(**given)
 
     cluster = (files_option, cluster_options, default_account_option, allowed_accounts_option, namespace_option)
     charts = (helm_option, chart_addresses_option, digest_mismatch_option)
     templates = (assumed_family_option, template_account_option, template_v2_account_option, template_steps_option)
-    decorated: Callable[..., None] = with_explicit
+    decorated: Callable[..., None] = with_settings(assumed=True)(checked)
     for option in reversed((*cluster, platform_option, tenants_option, tenant_targets_option, *templates, *charts)):
         decorated = option(decorated)
     return decorated
+
+
+def _assumed_settings() -> ControllerSettings:
+    from policy.settings import assumed_settings
+
+    return assumed_settings()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -102,50 +103,27 @@ class PlanSources:
     files_namespace: str = ""
     kubeconfig: str | None = None
     context: str | None = None
-    default_account: Identity | None = None
-    allowed_accounts: tuple[Identity, ...] = ()
-    namespace: str = "copyhold-system"
-    template_account: Identity | None = None
-    template_v2_account: Identity | None = None
-    helm: tuple[str, ...] = ()
-    chart_addresses: tuple[Network, ...] = ()
     validate: bool = True
     render_only: bool = False
-    allow_chart_digest_mismatch: bool = False
-    max_template_steps: int = TEMPLATE_STEPS
-    tenants: TenantSource | None = None
-    confirm_data_deletion: bool = False
     deleted: tuple[str, ...] = ()
-    max_tenant_targets: int = TENANT_TARGETS
-    platform: Preset | None = None
-    families: frozenset[Family] | None = None  # the API groups that the controller serves; None if they are unknown
-    explicit: frozenset[str] = frozenset()  # the fields that a flag has set
-    permit_keep_for: str | None = None  # None if it is unknown
+    controller: ControllerSettings = field(default_factory=_assumed_settings)
 
     async def with_settings_of(self, cluster: ClusterReader) -> PlanSources:
-        """These options, with the controller's settings in the fields that no flag has set. Raises Unavailable."""
+        """These options, with the controller's value of each setting that no flag has set. Raises Unavailable."""
         from manager.cli.controller_settings import controller_settings
 
-        return replace(self, **await controller_settings(cluster, self.explicit))
+        return replace(self, controller=await controller_settings(cluster, self.controller))
 
     @property
-    def tenant_source(self) -> TenantSource:
-        """The source of Tenants. Without the flag, an example folder can set it."""
-        from manager.examples.load import example_tenants
-
-        return self.tenants or example_tenants(self.paths)
-
-    @property
-    def accounts(self) -> Accounts:
-        """The configured ServiceAccounts. An example folder can name some, and rendering from files needs none."""
+    def settings(self) -> ControllerSettings:
+        """The settings to plan with. An example folder can add some, and rendering from files needs no ServiceAccount."""
         from apis.intent import Identity
-        from manager.examples.load import example_accounts
-        from policy.account import Accounts, by_family
+        from manager.examples.load import example_accounts, example_tenants
+        from policy.account import by_family
 
         unused = Identity("default", "default") if self.render_only and self.offline else None
-        families = by_family(unused, unused) | example_accounts(self.paths)
-        families |= by_family(self.template_account, self.template_v2_account)
-        return Accounts(self.default_account or unused, self.namespace, frozenset(self.allowed_accounts), families)
+        accounts = by_family(unused, unused) | example_accounts(self.paths)
+        return self.controller.with_example(accounts, example_tenants(self.paths)).with_defaults(default_account=unused)
 
     @property
     def places(self) -> str:
@@ -177,12 +155,12 @@ async def looking(view: PlanSources, progress: Callable[[str], None], *, needs_p
             cluster = await stack.enter_async_context(connect(view.kubeconfig, view.context))
             view = await view.with_settings_of(cluster)
             found = await with_custom_namespaces(found, view, cluster, strict=needs_parent)
-        renderer = Renderer(limits=WorkerLimits(template_steps=view.max_template_steps))
+        renderer = Renderer(limits=WorkerLimits.of(view.controller))
         stack.push_async_callback(renderer.close)
         if needs_parent:
             # The start of the worker and the import of the planner take about equally long.
             await asyncio.gather(renderer.warm(), asyncio.to_thread(import_module, "manager.inspect.plan"))
-            _note_ignored_tenants(found, view.tenant_source)
+            _note_ignored_tenants(found, view.settings.tenants)
             await _check_permit_templates(found, renderer)
         yield replace(await _planner(view, found, cluster, renderer, stack), progress=progress)
 
@@ -204,7 +182,7 @@ async def _planner(
     from manager.render.helm.charts import Charts
     from manager.stakater.generated.store import RenderingStore
 
-    folder = Folder(found)
+    folder, settings = Folder(found), view.settings
     now = datetime.now(UTC)
     reader: ClusterReader
     preview: Previewer
@@ -216,35 +194,29 @@ async def _planner(
     else:
         listed = ListedTargets(cluster)
         reader, schemas = Overlay(cluster, folder, listed), Schemas(cluster.get_raw, fallback=Schemas(openapi(folder)))
-        preview = no_preview if view.render_only else DryRun(cluster, confirms_data=view.confirm_data_deletion, listed=listed)
+        preview = no_preview if view.render_only else DryRun(cluster, settings, listed=listed)
         capabilities = CapabilityReader(cluster)
-        renderings = RenderingStore(cluster, view.accounts.manager_namespace)
+        renderings = RenderingStore(cluster, settings.namespace)
         if found:
             check_enabled(found, {(each.group, each.kind) for each in await cluster.served()})
     reader = await without_objects(reader, view.deleted, view.files_namespace, now)
     keys = {*folder.written, *(reader.keys if isinstance(reader, Deletions) else ())}
-    charts = Charts(view.helm, allowed=view.chart_addresses, allow_digest_mismatch=view.allow_chart_digest_mismatch)
+    charts = Charts.of(settings)
     stack.push_async_callback(charts.close)
     names = parent_names(found) if view.render_only else ()
     return Planner(
         reader,
         renderer,
         schemas,
-        view.accounts,
+        settings,
         preview,
         now,
         charts=charts,
         default_names=names,
-        tenants=view.tenant_source,
         capabilities=capabilities,
         renderings=renderings,
-        confirms_data=view.confirm_data_deletion,
-        max_tenant_targets=view.max_tenant_targets,
-        families=view.families,
-        platform=chosen_preset(view.platform),
         given=None if cluster is None else GivenObjects(keys, Overlay(cluster, Folder(), listed)),
         listed=listed,
-        permit_keep_for=view.permit_keep_for,
         rbac_options=view.places,
     )
 

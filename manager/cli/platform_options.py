@@ -48,11 +48,10 @@ trusted_roles_option = click.option(
 )
 
 
-def chosen_preset(platform: Preset | None, trusted_roles: tuple[str, ...] = ()) -> Preset:
+def chosen_preset(preset: Preset, trusted_roles: tuple[str, ...]) -> Preset:
     """The preset, with the settings that other flags replace."""
-    from policy.platforms import NO_PRESET, SET_IAM_SESSIONS
+    from policy.platforms import SET_IAM_SESSIONS
 
-    preset = platform or NO_PRESET
     if not trusted_roles:
         return preset
     if not preset.iam_sessions:

@@ -13,7 +13,6 @@ from apis.reasons import Reason
 from manager.cli.common import connect, failing_plainly, in_loop, say
 from manager.cli.help_sections import Sectioned
 from manager.cli.plan_sources import PlanSources, files_namespace_option, read_objects, source_options, with_custom_namespaces
-from manager.cli.platform_options import chosen_preset
 
 if TYPE_CHECKING:
     from manager.inspect.rbac import RbacOutput
@@ -75,6 +74,7 @@ def rbac(names: tuple[str, ...], scope: str, **given: Any) -> int:
 
 
 async def _build(sources: PlanSources, names: tuple[str, ...], scope: str) -> RbacOutput:
+    from apis.kind import EVERY
     from apis.meta import Ref
     from manager.dryrun.files import name_of
     from manager.dryrun.folder import Folder, openapi
@@ -109,22 +109,13 @@ async def _build(sources: PlanSources, names: tuple[str, ...], scope: str) -> Rb
             folder = Folder(await with_custom_namespaces(found, sources, cluster, strict=True))
             reader, schemas = Overlay(cluster, folder), Schemas(cluster.get_raw, fallback=schemas)
             capabilities = CapabilityReader(cluster)
-        renderer = Renderer(limits=WorkerLimits(template_steps=sources.max_template_steps))
+        settings = sources.settings.with_flags(families=EVERY)  # the roles may be needed before an API group is enabled
+        renderer = Renderer(limits=WorkerLimits.of(settings))
         stack.push_async_callback(renderer.close)
-        charts = Charts(sources.helm, allowed=sources.chart_addresses, allow_digest_mismatch=sources.allow_chart_digest_mismatch)
+        charts = Charts.of(settings)
         stack.push_async_callback(charts.close)
-        now, tenants = datetime.now(UTC), sources.tenant_source
         planner = Planner(
-            reader,
-            renderer,
-            schemas,
-            sources.accounts,
-            no_preview,
-            now,
-            charts=charts,
-            tenants=tenants,
-            platform=chosen_preset(sources.platform),
-            capabilities=capabilities,
+            reader, renderer, schemas, settings, no_preview, datetime.now(UTC), charts=charts, capabilities=capabilities
         )
         wanted = [await builder.named(reader, name) for name in names] or in_files
         return await builder.rbac(planner, [Ref.of(manifest) for manifest in wanted], RoleScope(scope))

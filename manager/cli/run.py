@@ -38,12 +38,13 @@ from manager.cli.family_options import (
     tenants_option,
 )
 from manager.cli.platform_options import chosen_preset, platform_option, trusted_roles_option
-from policy.plan.writing.backoff import ACCOUNT_GRACE
+from manager.cli.settings_flags import with_settings
+from policy.defaults import ACCOUNT_GRACE, WIDTH, WORKERS
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from apis.intent import Family
+    from policy.settings import ControllerSettings
 
 
 def _listen(context: click.Context, param: click.Parameter, text: str) -> str:
@@ -206,14 +207,14 @@ def _address() -> str:
 @click.option(
     "--workers",
     type=click.IntRange(min=1),
-    default=4,
+    default=WORKERS,
     show_default=True,
     help="The number of concurrent reconciles. TenantResources and permits each have four times as many of their own.",
 )
 @click.option(
     "--width",
     type=click.IntRange(min=1),
-    default=24,
+    default=WIDTH,
     show_default=True,
     help="The number of concurrent requests for the targets of one parent.",
 )
@@ -244,9 +245,11 @@ def _address() -> str:
     "--log-json/--log-text", "log_json", default=None, help="The log format. Default: text on a terminal, otherwise JSON."
 )
 @failing_plainly
+@with_settings()
 def run(
+    controller: ControllerSettings,
     wanted: tuple[str, ...],
-    families: frozenset[Family],
+    trusted_roles: tuple[str, ...],
     single_replica: bool,
     log_level: str,
     log_json: bool | None,
@@ -275,21 +278,18 @@ def run(
     from manager.stakater.environment import switches
     from manager.telemetry.log import configure
     from policy.election.leases import Terms
-    from policy.tenancy import TenantSource
 
-    given["tenants"] = given.get("tenants") or TenantSource.COPYHOLD
-    given["platform"] = chosen_preset(given.get("platform"), given.pop("trusted_roles", ()))
+    platform = chosen_preset(controller.platform, trusted_roles)
     try:
         given["terms"] = Terms.of(given.pop("lease_duration"), given.pop("renew_deadline"), given.pop("retry_period"))
     except ValueError as error:
         raise click.UsageError(f"{error}: change the flags --leader-election-*") from error
-    settings = Settings(
-        families=families, kinds=resolve_kinds(wanted, families) if wanted else None, leases=not single_replica, **given
-    )
+    kinds = resolve_kinds(wanted, controller.families) if wanted else None
+    settings = Settings(controller.with_flags(platform=platform, kinds=kinds), leases=not single_replica, **given)
     try:
         switched = switches(os.environ)
         if switched is not None:
-            if wanted or families != NATIVE:
+            if wanted or controller.families != NATIVE:
                 raise click.UsageError("--family and --kind conflict with variables such as TEMPLATE_CONTROLLER: leave one out")
             settings = settings.switched(switched)
         admission = settings.admission

@@ -12,7 +12,7 @@ from manager.app.connect import connect
 from manager.cli.common import plain, say_warning
 from manager.examples.example import Example, example
 from manager.examples.junit import junit
-from manager.examples.runner import ExampleResult, RunOptions, StepObserver, StepResult, run
+from manager.examples.runner import ExampleOptions, ExampleResult, StepObserver, StepResult, run
 
 MARKS = {True: ("✗", "red"), False: ("✓", "green")}
 
@@ -26,7 +26,7 @@ def read_all(folders: Sequence[str]) -> list[Example]:
 
 
 async def run_examples(
-    examples: Sequence[Example], output: str, run_options: RunOptions, kubeconfig: str | None, context: str | None
+    examples: Sequence[Example], output: str, run_options: ExampleOptions, kubeconfig: str | None, context: str | None
 ) -> int:
     """Run the examples in order, print their results, and return the exit code."""
     printer = Printer(Console(stderr=output == "junit", highlight=False, soft_wrap=True))

@@ -5,14 +5,12 @@ import shlex
 import sys
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
-from dataclasses import replace
+from dataclasses import field, replace
 from functools import partial
 from pathlib import Path
 
 import click
 
-from apis.intent import Family, Identity
-from apis.kind import NATIVE
 from apis.meta import Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
@@ -20,7 +18,6 @@ from apis.values import value_class
 from manager.app.connect import endpoint
 from manager.cli.common import say, until_signal
 from manager.cli.up_stack import live
-from manager.controller.controller import Options
 from manager.embedded import kubeconfig
 from manager.embedded.cluster import Embedded
 from manager.embedded.storage.journal import InUse
@@ -28,11 +25,8 @@ from manager.examples.example import Setup
 from manager.examples.load import Load, example_tenants, example_users, load
 from manager.examples.roles import user_roles
 from manager.render.helm.charts import Charts
-from manager.render.wire import TEMPLATE_STEPS
 from manager.transport.endpoint import As, Endpoint
-from policy.account import Accounts, by_family
-from policy.chart_addresses import Network
-from policy.tenancy import TenantSource
+from policy.settings import ControllerSettings
 
 
 @value_class
@@ -43,23 +37,7 @@ class UpSettings:
     data: Path | None = None
     port: int = 0
     kubeconfig: Path | None = None
-    default_account: Identity | None = None
-    namespace: str = "copyhold-system"
-    families: frozenset[Family] = NATIVE
-    template_account: Identity | None = None
-    template_v2_account: Identity | None = None
-    helm: tuple[str, ...] = ()
-    chart_addresses: tuple[Network, ...] = ()
-    allow_chart_digest_mismatch: bool = False
-    max_template_steps: int = TEMPLATE_STEPS
-    tenants: TenantSource | None = None
-    confirm_data_deletion: bool = False
-
-    @property
-    def accounts(self) -> Accounts:
-        """The ServiceAccount settings."""
-        families = by_family(self.template_account, self.template_v2_account)
-        return Accounts(self.default_account, self.namespace, families=families)
+    controller: ControllerSettings = field(default_factory=ControllerSettings, kw_only=True)
 
 
 async def up(settings: UpSettings) -> int:
@@ -77,38 +55,17 @@ async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
     async with _embedded_cluster(settings) as cluster, _kubeconfig_file(settings, cluster, place):
         for note in loaded.notes:
             say(f"copyhold: {note}")
-        for family in sorted(loaded.families - settings.families):
+        for family in sorted(loaded.families - settings.controller.families):
             say(f"copyhold: enabled --family {family}, because the files contain its kinds")
         where = endpoint(cluster.url, cluster.ca, cluster.token)
-        charts = Charts(
-            settings.helm,
-            allowed=settings.chart_addresses,
-            allow_digest_mismatch=settings.allow_chart_digest_mismatch,
-            servers=[where.host],
-        )
+        controller = settings.controller.with_example(loaded.accounts, example_tenants(settings.load))
+        controller = controller.with_flags(families=controller.families | loaded.families)
+        charts = Charts.of(controller, servers=[where.host])
         try:
-            accounts = replace(settings.accounts, families={**loaded.accounts, **settings.accounts.families})
-            tenants = settings.tenants or example_tenants(settings.load)
-            options = Options(
-                accounts,
-                families=settings.families | loaded.families,
-                tenants=tenants,
-                confirm_data_deletion=settings.confirm_data_deletion,
-            )
             head = f"{_export(place)}   {cluster.url}"
             async with _console(settings, loaded, where) as console_line:
                 announce = partial(_announce, settings, cluster, place, console_line)
-                await live(
-                    head,
-                    where,
-                    options,
-                    setups,
-                    charts,
-                    settings.max_template_steps,
-                    console_line,
-                    announce,
-                    allow_chart_digest_mismatch=settings.allow_chart_digest_mismatch,
-                )
+                await live(head, where, controller, setups, charts, console_line, announce)
         finally:
             await charts.close()
 
@@ -126,7 +83,7 @@ async def _console(settings: UpSettings, loaded: Load, where: Endpoint) -> Async
         except Invalid:
             say(f"copyhold: the console cannot switch to the user {user}, because the name or a group is not printable ASCII")
     namespaces = [ref.namespace for ref in map(Ref.of, loaded.setup.objects) if ref.kind == "RoleBinding" and ref.namespace]
-    viewers = {user: Viewer(each, namespaces, settings.namespace) for user, each in endpoints.items()}
+    viewers = {user: Viewer(each, namespaces, settings.controller.namespace) for user, each in endpoints.items()}
     line = "# web console: {}".format
     async with serving(viewers, lambda address: click.echo(line(address), sys.stdout)) as guard:  # the live view wraps stdout
         yield lambda: line(guard.address)

@@ -22,7 +22,6 @@ from manager.app.local_webhook import LocalWebhook
 from manager.app.publisher import Publisher, settings_of
 from manager.cli.common import say
 from manager.cli.up_dashboard import ActivityLine, Watcher, board, rows
-from manager.controller.controller import Options
 from manager.dryrun.folder import declared_kinds, is_crd
 from manager.examples.capsule import admitted, with_tenants_first
 from manager.examples.example import Setup
@@ -34,11 +33,11 @@ from manager.permits.controller import events
 from manager.permits.controller.context import PermitObserver
 from manager.reconcile.context import Observer
 from manager.render.helm.charts import Charts
-from manager.render.wire import TEMPLATE_STEPS
 from manager.telemetry.events import EventType, Notice, Recorder
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
+from policy.settings import ControllerSettings
 from policy.ssa.payload import LAST_APPLIED
 from policy.tenancy import TenantSource
 
@@ -64,14 +63,11 @@ BURST = 0.1
 async def live(
     head: str,
     endpoint: Endpoint,
-    options: Options,
+    settings: ControllerSettings,
     setups: Sequence[Setup],
     charts: Charts,
-    max_template_steps: int = TEMPLATE_STEPS,
     console_line: Callable[[], str] = str,
     announce: Callable[[], object] = str,
-    *,
-    allow_chart_digest_mismatch: bool = False,
 ) -> None:
     """Run the stack until cancelled. Raises any problem that stops it.
 
@@ -80,29 +76,20 @@ async def live(
     client = Client(endpoint)
     try:
         cluster = ApiCluster(client)
-        namespace = options.accounts.manager_namespace
-        await install(cluster, namespace=namespace, allowed=options.accounts.nameable, update=True, families=options.families)
+        namespace = settings.namespace
+        await install(cluster, namespace=namespace, allowed=settings.accounts.nameable, update=True, families=settings.families)
         view = _View(lambda: f"{head}\n{console_line()}".strip())
         recorder = Recorder(cluster, Metrics(), instance=socket.gethostname())
         webhook = LocalWebhook(namespace, observer=PermitObserver(_transition_callback(view.watcher, recorder)))
         for manifest in (*webhook.home, *reader_roles(namespace)):
             await DynamicClient(cluster).apply(manifest, manager=MANAGER, force=True)
-        published = settings_of(options, max_template_steps, allow_chart_digest_mismatch=allow_chart_digest_mismatch)
-        publisher = Publisher(cluster, namespace, published)
+        publisher = Publisher(cluster, namespace, settings_of(settings))
         await publisher.attempt()  # before the announcement, after which a user may run a command
         told = Observer(event=_event_callback(view.watcher, recorder), dropped=view.watcher.dropped)
-        wiring = Wiring(
-            endpoint,
-            options,
-            observer=told,
-            settled=view.watcher.settled,
-            webhook=webhook,
-            charts=charts,
-            max_template_steps=max_template_steps,
-        )
+        wiring = Wiring(endpoint, settings, observer=told, settled=view.watcher.settled, webhook=webhook, charts=charts)
 
         async def load_and_show(controller: InProcess) -> None:
-            await _load(DynamicClient(cluster), setups, options.tenants)
+            await _load(DynamicClient(cluster), setups, settings.tenants)
             with contextlib.suppress(TimeoutError):  # the view shows what is still in progress
                 await asyncio.wait_for(rest(controller), FIRST_RECONCILE)
             announce()

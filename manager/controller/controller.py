@@ -12,8 +12,7 @@ from typing import Any
 import structlog
 
 from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
-from apis.intent import Family
-from apis.kind import NATIVE, Kind, Parent
+from apis.kind import Kind, Parent
 from apis.meta import older
 from apis.problems import Gone, Problem, Stale, Unavailable
 from apis.values import value_class
@@ -49,7 +48,6 @@ from manager.reconcile.storage.recover import recover
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from manager.transport import client
-from policy.account import Accounts
 from policy.fairness import tenant_of
 from policy.indexes import Tracked
 from policy.inventory import INLINE
@@ -57,11 +55,8 @@ from policy.kube.contents import grants_access
 from policy.memory import source_bytes
 from policy.plan.deletion import lacks_finalizer
 from policy.plan.ownership.returning import orphans_of
-from policy.plan.writing.backoff import ACCOUNT_GRACE
-from policy.plan.writing.target_limit import MAX_TENANT_TARGETS
-from policy.platforms import NO_PRESET, Preset
 from policy.record_index import RecordIndex
-from policy.tenancy import TenantSource
+from policy.settings import ControllerSettings
 
 log = structlog.get_logger("copyhold")
 
@@ -75,7 +70,7 @@ TENANTS = "tenants"
 """The name of the subqueue for TenantResources, so that they do not wait behind large GlobalTenantResources."""
 
 TENANT_WORKERS = 4
-"""That subqueue has this many times `Options.workers` workers, because a small parent sends few requests at a time."""
+"""That subqueue has this many times `--workers` workers, because a small parent sends few requests at a time."""
 
 PERMITS = "permits"
 """The name of the subqueue for the permits that are not urgent. It has as many workers as that of TenantResources."""
@@ -94,28 +89,6 @@ Standby = Callable[[ReconcileContext, str, Parent | None], Awaitable[float | Non
 
 The parent is None if it is deleted, or if this replica reconciles it.
 """
-
-
-@value_class
-class Options:
-    """The controller's settings."""
-
-    accounts: Accounts = field(default_factory=Accounts)
-    workers: int = 4  # concurrent reconciles for each API group
-    width: int = 24  # concurrent requests for the targets of one parent
-    waits: int = 64  # the maximum number of watches on unmanaged objects that a target waits for
-    streams: int = 200  # the maximum number of watches on single sources; the watches of whole kinds have no limit
-    patience: float = 1.0  # seconds that an unwanted target waits for another parent to adopt it
-    families: frozenset[Family] = NATIVE
-    kinds: frozenset[Kind] | None = None  # reconcile only these kinds; None means all
-    keeps: bool = True  # whether this process also reconciles Templates and Tenants
-    account_grace: float = ACCOUNT_GRACE  # seconds that a deleted parent waits for a missing ServiceAccount
-    tenants: TenantSource = TenantSource.COPYHOLD
-    confirm_data_deletion: bool = False
-    max_tenant_targets: int = MAX_TENANT_TARGETS
-    memory_limit: int | None = None  # the container's, in bytes
-    platform: Preset = NO_PRESET
-    permit_keep_for: str = ""  # for a permit template without `keepFor`
 
 
 @value_class
@@ -138,7 +111,7 @@ class Controller:
         cluster: Cluster,
         renderer: Renderer,
         schemas: Schemas,
-        options: Options,
+        settings: ControllerSettings,
         extensions: Extensions,
         cache: Cache,
         elector: Elector,
@@ -147,7 +120,7 @@ class Controller:
         keep_policies: Callable[[], Awaitable[None]] | None = None,
     ) -> None:
         self.cluster = cluster
-        self.options = options
+        self.settings = settings
         self.cache = cache
         self.elector = elector
         self.observer = observer
@@ -156,31 +129,28 @@ class Controller:
         self.index = TargetIndex()
         self.queue: Queue[str] = Queue(self._line, self._tenant)
         self.states: Tracked[str, ParentState] = Tracked()
-        reserved = frozenset({options.accounts.manager_namespace})
+        reserved = frozenset({settings.namespace})
         listeners = extensions.listeners
         self.triggers = Triggers(cache, self.index, self.queue, self.states, reserved, young=elector.young, **listeners)
-        limits = options.streams, options.waits
+        limits = settings.streams, settings.waits
         self.informers = Informers(
-            cluster, cache, self.index, self.triggers, *limits, keep_policies, observer.interrupted, options.families
+            cluster, cache, self.index, self.triggers, *limits, keep_policies, observer.interrupted, settings.families
         )
         self.scheduler = ReplicaScheduler(
             cluster,
             renderer,
             schemas,
-            options.accounts,
+            settings,
             extensions.instances,
             elector,
             observer,
             self.triggers,
             self.informers,
-            TargetLimit(cache, self.states, options.max_tenant_targets),
-            SourceBudget(source_bytes(options.memory_limit)),
-            PlanMemory(source_bytes(options.memory_limit)),
-            options.confirm_data_deletion,
+            TargetLimit(cache, self.states, settings.max_tenant_targets),
+            SourceBudget(source_bytes(settings.memory_limit)),
+            PlanMemory(source_bytes(settings.memory_limit)),
         )
-        self.ctx = ReconcileContext(
-            cluster, Clock(now), self.scheduler, observer, options.width, options.patience, options.account_grace
-        )
+        self.ctx = ReconcileContext(cluster, Clock(now), self.scheduler, observer, settings)
 
         self._tasks: list[asyncio.Task[None]] = []
         self._progress = Progress()
@@ -194,8 +164,8 @@ class Controller:
         await self.informers.start()
         self.triggers.resync()
 
-        lines = [*self.options.families] + [TENANTS, PERMITS] * TENANT_WORKERS
-        lines *= self.options.workers
+        lines = [*self.settings.families] + [TENANTS, PERMITS] * TENANT_WORKERS
+        lines *= self.settings.workers
         lines += [URGENT] * URGENT_WORKERS
         for line in lines:
             self._workers.add(line)
@@ -248,7 +218,7 @@ class Controller:
     def _line(self, uid: str) -> str:
         parent = self.cache.parents.get(uid)
         if parent is None:
-            return min(self.options.families)  # the parent is deleted: any worker can discard its state
+            return min(self.settings.families)  # the parent is deleted: any worker can discard its state
         reconciler = self.extensions.reconcilers.get(parent.kind)
         if reconciler is not None and reconciler.urgent(parent):
             return URGENT
@@ -378,7 +348,7 @@ class Controller:
     def _can_wait(self, state: ParentState, work: Work) -> bool:
         """Whether a newly loaded parent looks unchanged. If so, it is requeued, so that drifted parents are repaired first."""
         parent = state.parent
-        has_backlog = len(self.queue) > self.options.workers
+        has_backlog = len(self.queue) > self.settings.workers
         if not has_backlog or work.units:
             return False
         if parent.traits.temporary or not is_ready(parent):
@@ -386,7 +356,7 @@ class Controller:
         return len(state.records) <= INLINE and not any(self.index.differing(state.records, parent.manager))
 
     def _serves(self, parent: Parent) -> bool:
-        return self.options.kinds is None or parent.kind in self.options.kinds
+        return self.settings.kinds is None or parent.kind in self.settings.kinds
 
     def _leads(self, parent: Parent) -> bool:
         leaving = any(belongs(parent.uid) for belongs in self._draining.values())

@@ -26,7 +26,7 @@ from manager.reconcile.rendering.sources import Source
 from manager.reconcile.state import ParentState
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
-from policy.account import Accounts
+from policy.settings import ControllerSettings
 
 
 @value_class
@@ -36,7 +36,7 @@ class ReplicaScheduler:
     cluster: Cluster
     renderer: Renderer
     schemas: Schemas
-    accounts: Accounts
+    settings: ControllerSettings
     instances: InstanceSource | None
     elector: Elector
     observer: Observer
@@ -45,7 +45,6 @@ class ReplicaScheduler:
     limit: TargetLimit
     budget: SourceBudget
     memory: PlanMemory
-    confirms_data: bool = False
 
     def plan_context(self, parent: Parent | None = None) -> PlanContext:
         def note(text: str) -> None:
@@ -59,7 +58,7 @@ class ReplicaScheduler:
             self.renderer,
             self.schemas,
             cache.tenancy,
-            self.accounts,
+            self.settings,
             self.triggers.index,
             exists=cache.exists,
             created_by=others.created_by,
@@ -76,7 +75,6 @@ class ReplicaScheduler:
             deleted_roles=cache.deleted_roles,
             budget=self.budget,
             memory=self.memory if parent is not None and parent.kind.namespaced and not parent.traits.temporary else None,
-            confirms_data=self.confirms_data,
         )
 
     async def _refresh(self, namespaces: Set[str] | None, *, all_tenants: bool) -> PlanContext:

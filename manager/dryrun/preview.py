@@ -54,6 +54,7 @@ from policy.plan.writing.write_options import (
     reclaimed_entries,
     without,
 )
+from policy.settings import DEFAULTS, ControllerSettings
 from policy.ssa.agreement import disputed
 from policy.ssa.entries import entries_of, replacing
 from policy.ssa.fields import step
@@ -129,9 +130,9 @@ async def no_preview(decision: Decision, owner: Owner) -> Preview:
 class DryRun:
     """Previews with a server-side dry run, as the parent's ServiceAccount."""
 
-    def __init__(self, cluster: Cluster, *, confirms_data: bool = False, listed: ListedTargets | None = None) -> None:
+    def __init__(self, cluster: Cluster, settings: ControllerSettings = DEFAULTS, *, listed: ListedTargets | None = None) -> None:
         self._listed = listed
-        self._confirms_data = confirms_data
+        self._settings = settings
         self._cluster = cluster
         self._denials = Denials()
         self._may_review = True
@@ -252,7 +253,7 @@ class DryRun:
         Raises otherwise.
         """
         if recreates(decision, owner, problem):
-            await check_recreate(self._cluster, owner, decision, problem, confirms_data=self._confirms_data)
+            await check_recreate(self._cluster, owner, decision, problem, self._settings)
             return replace(_simulate(decision, owner, before), recreated=True)
         if not claim(decision, owner, before, leftovers(decision, problem)):
             raise with_remedy(decision, owner, problem)

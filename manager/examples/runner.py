@@ -5,7 +5,7 @@ admission covers only its namespaces. Cleanup also runs after a failure, and rep
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
@@ -14,7 +14,6 @@ from secrets import token_hex
 from time import monotonic
 
 from apis.copyhold.duration import seconds
-from apis.intent import Family, Identity
 from apis.kind import find
 from apis.meta import ACCOUNTS_NAMESPACE, Key, Manifest, Ref
 from apis.problems import Blocked, Gone, Invalid, Problem
@@ -25,7 +24,6 @@ from manager.admission.webhooks import WebhookScope
 from manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
 from manager.app.local_webhook import LOOPBACK, LocalWebhook, wait_for_webhook
 from manager.controller.cache import Cache
-from manager.controller.controller import Options
 from manager.examples.ask import ask
 from manager.examples.capsule import admitted, with_tenants_first
 from manager.examples.checker import ExampleChecker
@@ -37,11 +35,9 @@ from manager.install.uninstall import managers
 from manager.kube.client import ApiCluster
 from manager.kube.dynamic import RETRY_INTERVAL, RETRY_TIMEOUT, DynamicClient, with_retries
 from manager.render.helm.charts import Charts
-from manager.render.wire import TEMPLATE_STEPS
 from manager.transport.client import Client
 from manager.transport.endpoint import Endpoint
-from policy.account import Accounts
-from policy.chart_addresses import Network
+from policy.settings import ControllerSettings
 from policy.tenancy import TenantSource
 
 AGES = timedelta(days=36500)
@@ -86,34 +82,26 @@ class StepObserver:
 
 
 @value_class
-class RunOptions:
+class ExampleOptions:
     """The options for running an example. `keep` accepts existing objects, and skips the cleanup.
 
     The cleanup waits `leaving` seconds for the deletion of the parents, and as long again for the other objects. Deleting a
     namespace takes about six seconds, or minutes on a busy cluster.
     """
 
+    controller: ControllerSettings = field(default_factory=ControllerSettings)
     keep: bool = False
-    default_account: Identity | None = None
-    namespace: str = "copyhold-system"  # the controller's namespace
     admission: Serving = LOOPBACK  # the address at which the API server calls the webhooks
-    accounts: Mapping[Family, Identity] = field(default_factory=dict)  # for Templates; they override those of the example
-    helm: tuple[str, ...] = ()
-    chart_addresses: tuple[Network, ...] = ()
-    allow_chart_digest_mismatch: bool = False
     warn: Callable[[str], None] | None = None  # receives each warning of the API server once
     leaving: float = field(kw_only=True)
-    max_template_steps: int = field(default=TEMPLATE_STEPS, kw_only=True)
-    tenants: TenantSource | None = field(default=None, kw_only=True)  # None uses the example's setting
 
-    def options(self, example: Example) -> Options:
-        """The controller's options for an example."""
-        accounts = Accounts(self.default_account, self.namespace, families={**example.accounts, **self.accounts})
-        return Options(accounts, families=example.families, tenants=self.tenants or example.script.tenants)
+    def settings_for(self, example: Example) -> ControllerSettings:
+        """The controller's settings for an example."""
+        return self.controller.with_example(example.accounts, example.script.tenants).with_flags(families=example.families)
 
 
 async def run(
-    example: Example, endpoint: Endpoint, run_options: RunOptions, progress: StepObserver | None = None
+    example: Example, endpoint: Endpoint, run_options: ExampleOptions, progress: StepObserver | None = None
 ) -> ExampleResult:
     """Run an example on the cluster behind `endpoint`. An error of the cluster fails the current step."""
     runner = _Runner(example, endpoint, run_options, progress or StepObserver())
@@ -125,7 +113,7 @@ async def run(
 class _Runner:
     example: Example
     endpoint: Endpoint
-    run_options: RunOptions
+    run_options: ExampleOptions
     progress: StepObserver
     results: list[StepResult] = field(default_factory=list)
     made: dict[Key, Ref] = field(default_factory=dict)
@@ -171,9 +159,9 @@ class _Runner:
         self.stack.push_async_callback(client.close, 1.0)
         self.cluster = ApiCluster(client, warn=self.run_options.warn)
         self.client = DynamicClient(self.cluster)
-        options = self.run_options.options(self.example)
-        self.capsule = options.tenants is TenantSource.CAPSULE
-        namespace, allowed = self.run_options.namespace, options.accounts.nameable
+        settings = self.run_options.settings_for(self.example)
+        self.capsule = settings.tenants is TenantSource.CAPSULE
+        namespace, allowed = settings.namespace, settings.accounts.nameable
         if self.run_options.keep:
             await install(self.cluster, namespace=namespace, allowed=allowed, families=self.example.families)
         else:
@@ -182,16 +170,9 @@ class _Runner:
             await self._check_cluster_unused()
         elector = ExampleElector(self.example.makes())
         webhook = await self._webhook() if self.example.admitted else None
-        charts = Charts(
-            self.run_options.helm,
-            allowed=self.run_options.chart_addresses,
-            allow_digest_mismatch=self.run_options.allow_chart_digest_mismatch,
-        )
+        charts = Charts.of(settings)
         self.stack.push_async_callback(charts.close)
-        steps = self.run_options.max_template_steps
-        wiring = Wiring(
-            self.endpoint, options, elector, clock=self.clock, webhook=webhook, charts=charts, max_template_steps=steps
-        )
+        wiring = Wiring(self.endpoint, settings, elector, clock=self.clock, webhook=webhook, charts=charts)
         self.manager: InProcess = await self.stack.enter_async_context(
             in_process(wiring, begun=lambda cache: _set_cache(elector, cache))
         )
@@ -213,7 +194,7 @@ class _Runner:
             why = f"{self.example.setup.folder}: an example with permits or strict Templates must create its namespaces"
             raise Invalid(Reason.INVALID, f"{why}: add them to {CLUSTER}/")
         name = f"copyhold-test-{token_hex(4)}"
-        home = self.run_options.namespace if self.run_options.keep else name
+        home = self.run_options.controller.namespace if self.run_options.keep else name
         webhook = LocalWebhook(home, self.run_options.admission, WebhookScope(name, self.example.namespaces))
         for manifest in webhook.home:
             await self._put(manifest)
@@ -221,7 +202,7 @@ class _Runner:
 
     async def _check_cluster_unused(self) -> None:
         """Raise Invalid if an object of the example already exists, or if another controller runs on the cluster."""
-        others = await managers(self.cluster, self.run_options.namespace, datetime.now(UTC))
+        others = await managers(self.cluster, self.run_options.controller.namespace, datetime.now(UTC))
         if others:
             remedy = "stop it, or choose another cluster"
             raise Invalid(Reason.INVALID, f"a Copyhold controller is running on this cluster ({', '.join(others)}): {remedy}")

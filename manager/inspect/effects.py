@@ -22,7 +22,7 @@ async def only_effects(reports: Sequence[PlanReport], own: Collection[Key], befo
     busy = [report for report in reports if not is_unchanged(report)]
     earlier: dict[Key, PlanReport] = {}
     if any(report.parent.ref.key not in own for report in busy):
-        cache = await gather(before.reader, before.tenants, before.omit, before.platform)
+        cache = await gather(before.reader, before.settings, before.omit)
         stored = (cache.parents.get(report.parent.uid) for report in busy)
         earlier = {report.parent.ref.key: report for report in await plan_parents(before, cache, list(filter(None, stored)))}
 

@@ -102,7 +102,7 @@ async def explain(planner: Planner, word: str, namespace: str = "", field: str =
     planner.progress("reading parents, Templates and namespaces")
     omissions: list[Omission] = []
     planner = replace(planner, omit=omissions.append)
-    cache = await gather(planner.reader, planner.tenants, planner.omit, planner.platform, key.namespace)
+    cache = await gather(planner.reader, planner.settings, planner.omit, key.namespace)
     asker = _Explainer(planner, cache, Inventories(planner.reader, cache), key, steps(field), is_partial=bool(omissions))
     live = await planner.reader.get(resource, key.namespace, key.name)
     claims = await asker.claims(live)

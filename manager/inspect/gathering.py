@@ -17,7 +17,7 @@ from manager.dryrun.user_reads import Unreadable
 from manager.inspect.plan_report import Omission
 from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
-from policy.platforms import NO_PRESET, Preset
+from policy.settings import DEFAULTS, ControllerSettings
 from policy.tenancy import TenantSource, as_member, labels_of, why_unknown
 
 
@@ -35,9 +35,8 @@ class _UserCache(Cache):
 
 async def gather(
     reader: ClusterReader,
-    tenants: TenantSource = TenantSource.COPYHOLD,
+    settings: ControllerSettings = DEFAULTS,
     omit: Callable[[Omission], None] | None = None,
-    platform: Preset = NO_PRESET,
     home: str = "",
 ) -> Cache:
     """Read the parents of all API groups, Templates, tenants and namespaces. A kind that is not installed has no objects.
@@ -45,7 +44,7 @@ async def gather(
     A kind that the user may not list is passed to `omit`. Without `omit`, and for namespaces, it raises Forbidden.
     With `omit` and a `home`, a user who may not list something across the cluster gets the part in that namespace.
     """
-    cache = _UserCache(tenant_source=tenants, reserved_patterns=platform.reserved_namespaces)
+    cache = _UserCache(tenant_source=settings.tenants, reserved_patterns=settings.platform.reserved_namespaces)
     spaces = await _namespaces(reader, home, omit)
     for kind in kinds(EVERY):
         try:
@@ -59,14 +58,14 @@ async def gather(
             cache.unreadable[kind.group, kind.kind] = problem
             omit(_omission(problem, may_hide_changes=kind.lower is not None and not kind.traits.temporary))
     try:
-        found, cache.tenants_unknown = await _tenants(reader, tenants)
+        found, cache.tenants_unknown = await _tenants(reader, settings.tenants)
     except Unreadable as problem:
         if omit is None:
             raise
         found, cache.tenants_unknown = [], f"the Tenants are unknown, because {problem}"
         omit(_omission(problem, may_hide_changes=bool(cache.parents)))
     cache.tenants = {tenant["metadata"]["name"]: tenant for tenant in found}
-    if tenants is TenantSource.CAPSULE:
+    if settings.tenants is TenantSource.CAPSULE:
         spaces = [_with_capsule_owner(space, cache.tenants) for space in spaces]
     cache.namespaces = {space["metadata"]["name"]: space for space in spaces}
     cache.changed()

@@ -85,7 +85,7 @@ class _Search:
     async def _deletions(self, parent: Parent, written: Keys) -> set[Key]:
         reader = PartialChange(self._before, self._planner.reader, self._changed - written)
         planner = replace(self._planner, reader=reader, preview=_accepted, progress=lambda _text: None)
-        cache = await gather(reader, planner.tenants, planner.omit, planner.platform)
+        cache = await gather(reader, planner.settings, planner.omit)
         parents = [each for each in cache.parents.values() if each.uid == parent.uid or each.ref.key in self._scoping]
         reports = await plan_parents(planner, cache, parents)
         return {each.decision.key for report in reports for each in report.targets if _is_lost(each)}

@@ -65,7 +65,7 @@ class ParentPlan:
     async def report(self) -> PlanReport:
         """The plan. The problems of the parent are in the result."""
         planner, foresight, parent = self._planner, self._foresight, self._parent
-        if planner.families is not None and parent.kind.family not in planner.families:
+        if parent.kind.family not in planner.settings.families:
             return PlanReport(
                 parent, PlanState.PLANNED, notes=(f"the controller ignores it: {parent.kind.group} is not enabled",)
             )
@@ -148,7 +148,7 @@ class ParentPlan:
         ]
         report = await self._previewed(prediction, PlanState.PLANNED, budgeted(proposal, parent, records, self._request))
         takeovers = describe_notes({target.decision.key: target.note for target in report.targets if target.note})
-        unguarded = () if self._planner.confirms_data else data_warnings(proposal.plan)
+        unguarded = () if self._planner.settings.confirm_data_deletion else data_warnings(proposal.plan)
         unreserved = platform_warnings(parent.intent(), prediction.plan_ctx.tenancy, proposal.selection.units)
         report = replace(report, warnings=(*report.warnings, *takeovers, *unguarded, *unreserved))
 

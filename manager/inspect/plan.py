@@ -32,7 +32,7 @@ async def plan(planner: Planner, names: Sequence[str] = ()) -> tuple[PlanReport,
     Raises a Problem if parents, tenants or namespaces cannot be read, and Invalid for a name that matches no parent.
     """
     planner.progress("reading parents, tenants and namespaces")
-    cache = await gather(planner.reader, planner.tenants, planner.omit, planner.platform)
+    cache = await gather(planner.reader, planner.settings, planner.omit)
     reports = await plan_parents(planner, cache, select_parents(cache.parents.values(), names or planner.default_names))
     return tuple(without_secrets(reports, await _stored_authors(planner, cache, reports)))
 
@@ -42,7 +42,7 @@ async def _stored_authors(planner: Planner, cache: Cache, reports: Sequence[Plan
     uids = authors(reports)
     if uids and planner.given is not None and planner.given.keys:
         planner, reports = replace(planner, reader=planner.given.before), ()
-        cache = await gather(planner.reader, planner.tenants, planner.omit, planner.platform)
+        cache = await gather(planner.reader, planner.settings, planner.omit)
     uids -= {report.parent.uid for report in reports}
     parents = select_parents((parent for parent in cache.parents.values() if parent.uid in uids), ())
     return (*reports, *await plan_parents(replace(planner, preview=no_preview), cache, parents))

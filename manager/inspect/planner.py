@@ -26,9 +26,7 @@ from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
 from manager.stakater.generated.store import RenderingStore
 from policy.account import Accounts, with_recorded
-from policy.plan.writing.target_limit import MAX_TENANT_TARGETS
-from policy.platforms import NO_PRESET, Preset
-from policy.tenancy import TenantSource
+from policy.settings import ControllerSettings
 
 
 @value_class
@@ -38,25 +36,28 @@ class Planner:
     reader: ClusterReader
     renderer: Renderer
     schemas: Schemas
-    accounts: Accounts
+    settings: ControllerSettings
     preview: Previewer
     now: datetime
     progress: Callable[[str], None] = lambda _text: None
     charts: Charts | None = None
     default_names: tuple[str, ...] = ()  # the parents to plan if none is named; empty means all
-    tenants: TenantSource = TenantSource.COPYHOLD
     capabilities: CapabilityReader | None = None
     renderings: RenderingStore | None = None
-    confirms_data: bool = False
     omit: Callable[[Omission], None] | None = None  # without it, a kind that cannot be read is an error
-    max_tenant_targets: int = MAX_TENANT_TARGETS
-    families: frozenset[Family] | None = None  # the enabled API groups, if they are known
     given: GivenObjects | None = None  # only with a cluster
-    platform: Preset = NO_PRESET
     listed: ListedTargets | None = None  # the reader and the previewer use it
-    permit_keep_for: str | None = None  # the controller's default, if it is known
     memory: PlanMemory | None = None  # limits each plan, in a process that serves several users
     rbac_options: str = ""  # `PlanContext.rbac_options`
+
+    @property
+    def accounts(self) -> Accounts:
+        """The configured ServiceAccounts."""
+        return self.settings.accounts
+
+    def with_accounts(self, accounts: Accounts) -> "Planner":
+        """This planner with other ServiceAccounts."""
+        return replace(self, settings=replace(self.settings, accounts=accounts))
 
     @property
     def only_renders(self) -> bool:
@@ -67,7 +68,7 @@ class Planner:
 def acting(planner: Planner, parent: Parent, records: Mapping[Key, Record]) -> Planner:
     """The planner for one parent. If the command has no ServiceAccount for it, the recorded one is used."""
     acted = {record.account for record in records.values() if record.account}
-    return replace(planner, accounts=with_recorded(planner.accounts, parent.kind.family, acted))
+    return planner.with_accounts(with_recorded(planner.accounts, parent.kind.family, acted))
 
 
 def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: Callable[[str], None]) -> PlanContext:
@@ -77,7 +78,7 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
         renderer=planner.renderer,
         schemas=planner.schemas,
         tenancy=cache.tenancy,
-        accounts=planner.accounts,
+        settings=planner.settings,
         index=TargetIndex(),
         exists=cache.parents.__contains__,
         created_by=inventory.created_by,
@@ -88,8 +89,7 @@ def plan_context(planner: Planner, cache: Cache, inventory: Inventories, note: C
         reaching=cache.reaching,
         records_of=inventory.of,
         check_create=planner.preview.check_create if isinstance(planner.preview, DryRun) else None,
-        limit=TargetLimit(cache, {}, planner.max_tenant_targets).apply,
-        confirms_data=planner.confirms_data,
+        limit=TargetLimit(cache, {}, planner.settings.max_tenant_targets).apply,
         memory=planner.memory,
         rbac_options=planner.rbac_options,
     )

@@ -99,12 +99,12 @@ async def rbac(
     """
     omissions: list[Omission] = []
     planner = replace(planner, omit=omissions.append)
-    cache = await gather(planner.reader, planner.tenants, planner.omit, planner.platform)
+    cache = await gather(planner.reader, planner.settings, planner.omit)
     builder = _Builder(planner, cache, Inventories(planner.reader, cache), scope, pruned)
     subjects = {each.ref.key: each for ref in refs if (each := await builder.subject(ref))}
     if not subjects:
         raise Invalid(Reason.INVALID, builder.output.warnings[0])
-    rendering = replace(planner, accounts=reduce(_with_shipped, _SHIPPED, planner.accounts))
+    rendering = planner.with_accounts(reduce(_with_shipped, _SHIPPED, planner.accounts))
     instances = await instance_outlines(rendering, [each for each in subjects.values() if instance_kind(each.ref.key[:2])])
     for key, subject in sorted(subjects.items()):
         outline = await builder.add(subject, instances.get(key))

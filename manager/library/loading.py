@@ -27,6 +27,7 @@ from policy.owner_status import ITEMS
 from policy.plan.records import first_record
 from policy.record_index import RecordIndex
 from policy.removal.expiry import stated_keys
+from policy.settings import ControllerSettings
 from policy.tenancy import Tenancy
 
 LARGE = f"nothing is applied, because an inventory of more than {policy.inventory.INLINE} targets needs TargetRecords"
@@ -55,12 +56,13 @@ async def load(
 def context_of(cluster: Cluster, schemas: Schemas, parent: Parent, namespaces: dict[str, Manifest]) -> PlanContext:
     """The planner's context for a call in which these namespaces exist."""
     intent = parent.intent()
+    allowed = frozenset(filter(None, [intent.identity]))  # RBAC decides whom the caller may impersonate
     return PlanContext(
         reader=cluster,
         renderer=ConditionsOnly(),
         schemas=schemas,
         tenancy=Tenancy({}, namespaces),
-        accounts=Accounts(allowed=frozenset(filter(None, [intent.identity]))),  # RBAC decides whom the caller may impersonate
+        settings=ControllerSettings(Accounts(allowed=allowed)),
         index=TargetIndex(),
         exists=lambda _uid: True,
         created_by=_never,

@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Protocol
 
@@ -12,12 +12,12 @@ from apis.reasons import Reason
 from apis.values import value_class
 from manager.common.turns import Usage
 from manager.kube.interfaces import Cluster, Resource
-from manager.reconcile.actions.outcome import MAX_CONCURRENT_WRITES, Outcome
+from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.planning.plan_context import Dependencies, PlanContext
 from manager.reconcile.planning.planner import Proposal
 from manager.reconcile.rendering.sources import Source
 from manager.reconcile.state import ParentState
-from policy.plan.writing.backoff import ACCOUNT_GRACE
+from policy.settings import ControllerSettings
 
 
 @value_class
@@ -116,9 +116,11 @@ class ReconcileContext:
     clock: Clock
     scheduler: Scheduler
     observer: Observer = field(default_factory=Observer)
-    width: int = MAX_CONCURRENT_WRITES
-    patience: float = 0.0  # seconds that a target waits for its removal after it is no longer wanted
-    account_grace: float = ACCOUNT_GRACE  # seconds that a deleted parent waits for a missing ServiceAccount
+    settings: ControllerSettings = field(default_factory=lambda: ControllerSettings(patience=0.0))  # a single call cannot wait
+
+    def without_delay(self) -> "ReconcileContext":
+        """This context for removals that do not wait for another parent to adopt the target."""
+        return replace(self, settings=replace(self.settings, patience=0.0))
 
 
 class Reconciler(Protocol):

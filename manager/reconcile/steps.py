@@ -65,7 +65,7 @@ class Steps:
     _unplanned: set[Key] = field(init=False)  # the bindings with withdrawn access that no batch has planned
 
     def __post_init__(self) -> None:
-        self._turns = Turns(writers=asyncio.Semaphore(self.ctx.width))
+        self._turns = Turns(writers=asyncio.Semaphore(self.ctx.settings.width))
         self._earlier_failures = dict(self.state.retries.attempts)
         self._tenancy = self._plan_ctx.tenancy
         self._unplanned = set(self.state.revocations)

@@ -6,8 +6,13 @@ from collections.abc import Iterable
 from dataclasses import replace
 from importlib.util import find_spec
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from apis.values import value_class
+from policy.defaults import TEMPLATE_STEPS
+
+if TYPE_CHECKING:
+    from policy.settings import ControllerSettings
 
 HEADER = 4  # bytes: the length of the frame that follows, big-endian
 MIB = 1 << 20
@@ -20,9 +25,6 @@ LONG = {"long": True}
 
 PAUSED, RESUME = b'{"paused":true}', b'{"op":"resume"}'
 """The frame with which a worker pauses a long render, and the request that continues it."""
-
-TEMPLATE_STEPS = 200_000_000
-"""The default of `--max-template-steps`."""
 
 
 @value_class
@@ -44,6 +46,11 @@ class WorkerLimits:
     inputs: int = 0  # a job may render this much in addition to `document` and `job`
     template_steps: int = TEMPLATE_STEPS  # the step limit of one Go template
     short_steps: int = 500_000  # a Go template that needs more is a long render (`manager.render.long_renders`)
+
+    @classmethod
+    def of(cls, settings: "ControllerSettings") -> "WorkerLimits":
+        """The limits that the controller's settings choose."""
+        return cls(template_steps=settings.max_template_steps)
 
     def with_inputs(self, size: int) -> "WorkerLimits":
         """Return the limits for a job with inputs of this size. The limits apply to generated data, not to copied inputs."""

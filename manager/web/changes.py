@@ -23,16 +23,13 @@ from manager.kube.published_settings import known_settings
 from manager.reconcile.applying.ssa import resource_for
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
-from manager.render.wire import TEMPLATE_STEPS, WorkerLimits
+from manager.render.wire import WorkerLimits
 from manager.web.page import Page
 from manager.web.preview import field_diff
 from manager.web.viewer import Viewer
-from policy.account import Accounts
 from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.writing.target_limit import MAX_TENANT_TARGETS
-from policy.platforms import NO_PRESET
 from policy.rollout.progress import Phase, Progress
-from policy.tenancy import TenantSource
+from policy.settings import assumed_settings
 
 PLAN_SECONDS = 30.0
 """The time limit of a plan, with its wait. The users take turns, because each plan starts a process that renders."""
@@ -98,23 +95,12 @@ async def _read(viewer: Viewer, parent: Parent, turn: asyncio.Lock) -> Changes:
 
 async def _plan(viewer: Viewer, parent: Parent, omit: Callable[[Omission], None]) -> PlanReport:
     cluster = viewer.cluster
-    namespace, settings = await known_settings(cluster)
+    namespace, published = await known_settings(cluster)
+    settings = assumed_settings().with_flags(namespace=namespace, **published)
     reader = UserReads(_WithoutImpersonation(cluster))
-    renderer = Renderer(limits=WorkerLimits(template_steps=settings.get("max_template_steps", TEMPLATE_STEPS)))
-    planner = Planner(
-        reader,
-        renderer,
-        Schemas(cluster.get_raw),
-        Accounts(settings.get("default_account"), namespace, frozenset(settings.get("allowed_accounts", ()))),
-        partial(_preview, reader),
-        viewer.now(),
-        tenants=settings.get("tenants", TenantSource.COPYHOLD),
-        confirms_data=settings.get("confirm_data_deletion", False),
-        omit=omit,
-        max_tenant_targets=settings.get("max_tenant_targets", MAX_TENANT_TARGETS),
-        platform=settings.get("platform", NO_PRESET),
-        memory=PlanMemory(PLAN_BYTES),
-    )
+    renderer = Renderer(limits=WorkerLimits.of(settings))
+    schemas, preview = Schemas(cluster.get_raw), partial(_preview, reader)
+    planner = Planner(reader, renderer, schemas, settings, preview, viewer.now(), omit=omit, memory=PlanMemory(PLAN_BYTES))
     try:
         return (await plan(planner, [f"{parent.kind.kind}/{parent.namespace}/{parent.name}"]))[0]
     finally:

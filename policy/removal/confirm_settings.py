@@ -9,14 +9,15 @@ from apis.problems import Invalid
 from apis.record import Record
 from policy.kube.contents import has_data
 from policy.plan.mentions import Mention, Mentions
+from policy.settings import ControllerSettings
 
 
 @dataclass(frozen=True)
 class ConfirmSettings:
-    """The settings for the targets of one parent. `confirms_data` is the flag `--confirm-data-deletion`."""
+    """The settings for the targets of one parent."""
 
     parent: Parent
-    confirms_data: bool
+    controller: ControllerSettings
 
     @cached_property
     def _groups(self) -> list[tuple[Group, Mentions]]:
@@ -35,7 +36,9 @@ class ConfirmSettings:
             return ""
         if record.policy.confirm_deletion or (self._has_confirming_group and self._may_be_in_confirming_group(record)):
             return "its group has policy.confirmDeletion"
-        return "the controller runs with --confirm-data-deletion" if self.confirms_data and has_data(record) else ""
+        if self.controller.confirm_data_deletion and has_data(record):
+            return "the controller runs with --confirm-data-deletion"
+        return ""
 
     def _may_be_in_confirming_group(self, record: Record) -> bool:
         """The field counts before it is applied, as in a cordoned parent, or in the edit that also renames the target."""

@@ -22,8 +22,6 @@ from manager.app.connect import endpoint
 from manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
 from manager.app.local_webhook import LocalWebhook
 from manager.cli.commands import main
-from manager.cli.up import UpSettings
-from manager.controller.controller import Options
 from manager.embedded.cluster import Embedded
 from manager.install.installer import install
 from manager.kube.client import ApiCluster
@@ -31,12 +29,13 @@ from manager.permits.controller.context import PermitObserver
 from manager.render.helm.charts import Charts
 from manager.transport.client import Client
 from policy.inventory import Shard, decode
+from policy.settings import ControllerSettings
 from tests.compatibility.record_data import NAMESPACE
 from tests.support.api import Api, Manifest
 from tests.support.stage import RBAC
 
 RUNNER = Identity("platform", "runner")
-SETTINGS = UpSettings(families=EVERY, template_account=RUNNER, template_v2_account=RUNNER)
+SETTINGS = ControllerSettings().with_flags(families=EVERY, template_account=RUNNER, template_v2_account=RUNNER)
 INSTALLED = ("apiextensions.k8s.io/", "admissionregistration.k8s.io/")
 """API groups of the objects that an upgrade replaces: CRDs, admission policies and webhook configurations."""
 
@@ -60,7 +59,7 @@ class Opened:
         await install(ApiCluster(client), namespace=SETTINGS.namespace, update=True, families=EVERY)
         webhook = LocalWebhook(SETTINGS.namespace, observer=observer or PermitObserver())
         # By default a target is pruned a second later, which would be after `changed` has looked.
-        options = Options(SETTINGS.accounts, families=EVERY, patience=0.0)
+        options = SETTINGS.with_flags(patience=0.0)
         wiring = Wiring(where, options, clock=self.clock, webhook=webhook, charts=charts)
         controller = await self.stack.enter_async_context(in_process(wiring))
         await rest(controller)

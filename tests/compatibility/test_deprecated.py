@@ -5,6 +5,7 @@ import re
 import subprocess
 import sys
 import warnings
+from dataclasses import replace
 from datetime import UTC, datetime
 from importlib import import_module
 from pathlib import Path
@@ -13,14 +14,15 @@ from typing import Any, cast
 import pytest
 
 from apis.deprecated import TABLE
-from apis.intent import WriteOptions
+from apis.intent import Identity, WriteOptions
 from manager.app.wiring import WiredController
-from manager.controller.controller import Options
 from manager.reconcile.context import Observer, ReconcileContext, Result
 from manager.reconcile.state import ParentState
+from policy.account import Accounts
 from policy.kube.timestamps import format_time
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.order import Plan
+from policy.settings import ControllerSettings
 from tests.support.build import item, live, parent, record
 
 ROOT = Path(__file__).parents[2]
@@ -119,11 +121,34 @@ def test_old_attributes_and_constructor_keywords_work() -> None:
     assert (state.inventory, state.last_plan.units) == ("stored", frozenset("a"))
 
 
+def test_an_old_keyword_of_replace_does_not_change_the_original() -> None:
+    desk = old("manager.desk:Desk")(None, None, lambda: NOW, lambda: 5.0, None, patience=2.0)
+    with pytest.warns(DeprecationWarning, match="ReconcileContext.patience"):
+        changed = replace(desk, patience=3.0)
+    assert (desk.settings.patience, changed.settings.patience) == (2.0, 3.0)
+
+
 def test_the_released_controller_constructor_builds_a_wired_controller() -> None:
     told = old("manager.controller:Told")()
     with pytest.warns(DeprecationWarning, match="WiredController.told"):
-        controller = old("manager.controller:Controller")(None, None, None, Options(), told=told, now=lambda: NOW)
+        controller = old("manager.controller:Controller")(None, None, None, ControllerSettings(), told=told, now=lambda: NOW)
     assert (type(controller), type(told), controller.observer is told) == (WiredController, Observer, True)
+
+
+def test_the_released_classes_of_settings_take_their_arguments_in_the_released_order() -> None:
+    account = Identity("platform", "runner")
+    made = [
+        old("manager.settings:Settings")("config", None, account, namespace="tools"),
+        old("manager.up:Settings")((), None, 0, None, account, "tools"),
+        old("manager.planning:View")((), "config", None, account, (), "tools"),
+        old("manager.examples.runner:RunOptions")(False, account, "tools", leaving=1.0),
+    ]
+    for each in made:
+        assert each.controller.accounts == Accounts(account, "tools")
+        with pytest.warns(DeprecationWarning, match="controller"):
+            assert (each.default_account, each.namespace, each.helm) == (account, "tools", ())
+    assert old("manager.controller:Options")(Accounts(account), 2, 3) == ControllerSettings(Accounts(account), workers=2, width=3)
+    assert old("manager.plan:Planner")(None, None, None, Accounts(account), None, NOW).accounts == Accounts(account)
 
 
 def test_released_write_options_keep_the_labels_of_an_instance() -> None:

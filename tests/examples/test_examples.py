@@ -9,7 +9,7 @@ import pytest
 from apis.copyhold.duration import seconds
 from apis.meta import ACCOUNTS_NAMESPACE
 from manager.examples.example import Example, example
-from manager.examples.runner import RunOptions, run
+from manager.examples.runner import ExampleOptions, run
 from manager.examples.script import ScriptStep
 from tests.realserver.access import Access
 from tests.support.api import Api
@@ -40,7 +40,7 @@ async def test_example_passes_its_steps(server: Access, api: Api, family_crds: o
     # Examples run side by side on the real server, and one that creates a shared role would delete it at its end.
     for role in example(folder).setup.roles:
         api.create(role).expect(201, 409)
-    result = await run(unhurried(example(folder)), endpoint(server), RunOptions(leaving=scaled(75)))
+    result = await run(unhurried(example(folder)), endpoint(server), ExampleOptions(leaving=scaled(75)))
     assert [f"{step.title}: {step.failure}" for step in result.steps if step.failure] == []
 
 

@@ -16,7 +16,7 @@ from manager.app.local_webhook import LocalWebhook, serve_webhook
 from manager.dryrun.files import parse
 from manager.examples import runner
 from manager.examples.example import Example, example
-from manager.examples.runner import RunOptions, run
+from manager.examples.runner import ExampleOptions, run
 from manager.kube.client import ApiCluster
 from manager.transport.client import Client
 from tests.examples.test_examples import FOLDERS, unhurried
@@ -87,5 +87,5 @@ def test_an_example_needs_only_the_printed_rbac(
     monkeypatch.setattr(runner, "Wiring", lambda _, *others, **given: Wiring(endpoint(families_access), *others, **given))
     for role in example(folder).setup.roles:
         api.create(role).expect(201, 409)
-    result = asyncio.run(run(unhurried(with_printed_rbac(folder)), endpoint(server), RunOptions(leaving=scaled(75))))
+    result = asyncio.run(run(unhurried(with_printed_rbac(folder)), endpoint(server), ExampleOptions(leaving=scaled(75))))
     assert [f"{step.title}: {step.failure}" for step in result.steps if step.failure] == []

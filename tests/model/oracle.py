@@ -17,6 +17,7 @@ from manager.embedded.patch.jsonpatch import merge_patch
 from manager.inspect.plan import Planner, plan
 from manager.render.coercion import Schemas
 from policy.account import Accounts
+from policy.settings import assumed_settings
 from policy.ssa.payload import SERVER_SET
 from tests.support.rendering import Shared
 from tests.support.stage import VERSION
@@ -71,7 +72,14 @@ class Oracle:
         now = self._clock()
         reader = Overlay(self._cluster, Folder(Found(manifest, "step") for manifest in files))
         reader = await without_objects(reader, deleted, "", now)
-        planner = Planner(reader, self._renderer, self._schemas, Accounts(self._stage.account), DryRun(self._cluster), now)
+        planner = Planner(
+            reader,
+            self._renderer,
+            self._schemas,
+            replace(assumed_settings(), accounts=Accounts(self._stage.account)),
+            DryRun(self._cluster),
+            now,
+        )
         return await plan(replace(planner, omit=lambda _kind: None), names)  # other tests install further API groups
 
     def differences(self, *, is_healthy=True, has_waited=True):

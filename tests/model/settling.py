@@ -12,7 +12,7 @@ from tests.support.controller import Clock
 from tests.support.timeouts import scaled
 
 PRUNE_DELAY = 1200
-"""Seconds of `Options.patience`. No test runs that long, so a delayed deletion happens only after a jump."""
+"""Seconds of `ControllerSettings.patience`. No test runs that long, so a delayed deletion happens only after a jump."""
 
 JUMP = 30
 """Seconds by which a jump passes the next timer, so that the timers of one burst fire together."""

@@ -17,7 +17,7 @@ from apis.reasons import Reason
 from manager.app import connect
 from manager.app.inprocess import OffsetClock as Passing
 from manager.app.wiring import WiredController
-from manager.controller.controller import Controller, Options
+from manager.controller.controller import Controller
 from manager.election.elector import NoElection
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Cluster
@@ -32,6 +32,7 @@ from manager.telemetry.metrics import Metrics
 from manager.transport.client import Client
 from manager.transport.endpoint import Bearer, Endpoint
 from policy.account import Accounts
+from policy.settings import ControllerSettings
 from tests.realserver.access import Access
 from tests.support.api import eventually
 from tests.support.rendering import Shared
@@ -108,7 +109,7 @@ class RunningController:
 
     access: Access
     mark: str
-    options: Options = field(default_factory=Options)
+    options: ControllerSettings = field(default_factory=ControllerSettings)
     sent: list[Sent] = field(default_factory=list)
     told: list[RecordedEvent] = field(default_factory=list)
     wrap: Callable[[Any], Any] = lambda cluster: cluster
@@ -285,6 +286,6 @@ def endpoint(access: Access) -> Endpoint:
     return connect.endpoint(access.url, access.ca.read_text(), access.token)
 
 
-def options(default: Identity | None = None, **other: Any) -> Options:
+def options(default: Identity | None = None, **other: Any) -> ControllerSettings:
     """Options with a default ServiceAccount for cluster-scoped parents."""
-    return replace(Options(accounts=Accounts(default=default)), **other)
+    return replace(ControllerSettings(accounts=Accounts(default=default)), **other)

@@ -21,6 +21,7 @@ from manager.reconcile.state import ParentState
 from manager.reconcile.storage.inventory import Inventory
 from policy.account import Accounts
 from policy.record_index import RecordIndex
+from policy.settings import ControllerSettings
 from policy.ssa.payload import Desired, payload
 from tests.policy.test_tenancy import WORLD
 from tests.support.build import OWNER, entry, parent, want
@@ -129,7 +130,7 @@ class Scene:
             renderer=ConditionsOnly(),
             schemas=None,
             tenancy=WORLD,
-            accounts=Accounts(default=Identity(*ACCOUNT.split("/"))),
+            settings=ControllerSettings(Accounts(default=Identity(*ACCOUNT.split("/")))),
             index=TargetIndex(),
             exists=lambda uid: uid in self.cached,
             created_by=self._created_by,

@@ -20,6 +20,7 @@ from manager.reconcile.reconciler import reconcile
 from manager.reconcile.state import ParentState
 from manager.render.coercion import Schemas
 from manager.render.documents import Document
+from policy.settings import ControllerSettings
 from policy.tenancy import tenancy
 from tests.policy.test_tenancy import space, tenant
 from tests.support.build import ME, parent
@@ -156,7 +157,7 @@ class Reconciling(Scene):
                 self.edit(cordoned=True, running=True)
             return ""
 
-        self.ctx = replace(self.ctx, width=1)
+        self.ctx = replace(self.ctx, settings=ControllerSettings(width=1, patience=0.0))
         self.cluster.fault = cordon
 
     async def reconcile(self, *units: str) -> Result:

@@ -10,7 +10,6 @@ from typing import Any
 
 from apis.problems import Problem
 from manager.app.wiring import WiredController
-from manager.controller.controller import Options
 from manager.kube.client import ApiCluster
 from manager.permits.controller.context import Permits
 from manager.permits.signing.keys import Keyring
@@ -19,6 +18,7 @@ from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
 from manager.transport.client import Client
+from policy.settings import ControllerSettings
 from tests.realserver.access import Access
 from tests.support.controller import OwnParentsElector, endpoint
 from tests.support.controller_rbac import NAMESPACE
@@ -70,7 +70,7 @@ class Restarter:
 
     access: Access
     mark: str
-    options: Options
+    options: ControllerSettings
     renderer: Renderer
     judge: Judge = no_fault
     within: str = ""
@@ -204,7 +204,7 @@ async def _unless_killed(faulty: Faulty, work: Awaitable[None]) -> bool:
 
 @asynccontextmanager
 async def player(
-    access: Access, mark: str, options: Options, renderer: Renderer, within: str = "", **other: Any
+    access: Access, mark: str, options: ControllerSettings, renderer: Renderer, within: str = "", **other: Any
 ) -> AsyncIterator[Restarter]:
     """A Restarter whose last controller stops with the block. The keywords are those of Restarter."""
     made = Restarter(access, mark, options, renderer, within=within, **other)

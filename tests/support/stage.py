@@ -9,9 +9,9 @@ from typing import Any
 
 from apis.intent import Identity
 from apis.kind import EVERY, parents
-from manager.controller.controller import Options
 from manager.render.helm.charts import Charts
 from policy.rbac import generated
+from policy.settings import ControllerSettings
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, Reply, eventually, ref
 from tests.support.controller import RunningController, options
@@ -234,7 +234,7 @@ class Stage:
     # The controller.
 
     def manager(self, **settings: Any) -> RunningController:
-        """Run a controller for this test's parents until the test ends. The keywords are those of Options."""
+        """Run a controller for this test's parents until the test ends. The keywords are those of ControllerSettings."""
         return self.stack.enter_context(self.stopped_manager(**settings))
 
     def wrapped_manager(self, wrap: Callable[[Any], Any]) -> RunningController:
@@ -247,7 +247,7 @@ class Stage:
         self, *, permits: bool = False, charts: Callable[[], Charts | None] = lambda: None, **settings: Any
     ) -> RunningController:
         """A controller that is not started. With `permits` it serves permits, and with `charts` it renders Helm charts."""
-        chosen: Options = options(self.account, **settings)
+        chosen: ControllerSettings = options(self.account, **settings)
         self.managers.append(RunningController(self.access, self.mark, chosen, permits=permits, charts=charts))
         return self.managers[-1]
 

@@ -43,7 +43,7 @@ class TemplateStage(Stage):
     def manager(self, *, families: frozenset[Family] = EVERY, **settings: Any) -> RunningController:
         """Run a controller for these API groups and Copyhold's own until the test ends.
 
-        The keywords are those of Options, and `charts`, a function that creates the Charts.
+        The keywords are those of ControllerSettings, and `charts`, a function that creates the Charts.
         """
         return super().manager(**self._settled(families, settings))
 

@@ -13,11 +13,11 @@ from itertools import count
 from typing import Protocol
 
 from apis.kind import EVERY
-from manager.controller.controller import Options
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
 from manager.stakater.families import DROP_IN
 from policy.account import Accounts
+from policy.settings import ControllerSettings
 from tests.realserver.access import Access
 from tests.support.api import Api
 from tests.support.denying_policy import DenyingPolicy
@@ -105,10 +105,10 @@ async def _told(told: Scenario, opened: AbstractAsyncContextManager[Restarter], 
                 await playing.finds_nothing_to_do(step.difference, lambda: once.hit, spare=SPARE)
 
 
-def options(stage: TemplateStage) -> Options:
+def options(stage: TemplateStage) -> ControllerSettings:
     """Options for all API groups, each with the stage's ServiceAccount."""
     accounts = Accounts(default=stage.account, families=dict.fromkeys(DROP_IN, stage.account))
-    return Options(accounts=accounts, patience=0.0, families=EVERY)
+    return ControllerSettings(accounts=accounts, patience=0.0, families=EVERY)
 
 
 async def sweep(tellers: Sequence[Teller], places: Sequence[Place], access: Access, fault: Fault, *, writes_only: bool) -> int:

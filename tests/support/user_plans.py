@@ -11,6 +11,8 @@ from manager.cli.plan_sources import PlanSources, looking
 from manager.examples.roles import user_roles
 from manager.inspect.plan import plan
 from manager.inspect.plan_report import Omission, PlanReport, exit_code
+from policy.settings import assumed_settings
+from policy.tenancy import TenantSource
 from tests.support.api import Manifest, ref
 from tests.support.rbac import in_force
 from tests.support.stage import RBAC, Stage
@@ -45,11 +47,12 @@ class Planned:
         return "\n".join([*map(str, problems), *(each.message for each in self.report.targets)])
 
 
-def planned(kubeconfig: str, parent: Manifest, *files: Manifest, **options: Any) -> Planned:
-    """The plan of a parent after these manifests are applied. The options are those of PlanSources."""
+def planned(kubeconfig: str, parent: Manifest, *files: Manifest, tenants: TenantSource | None = None, **options: Any) -> Planned:
+    """The plan of a parent after these manifests are applied. The other options are those of PlanSources."""
     path = Path(kubeconfig).with_name("planned.yaml")
     path.write_text(yaml.safe_dump_all(files))
-    sources = PlanSources(kubeconfig=kubeconfig, paths=(str(path),) if files else (), **options)
+    controller = assumed_settings().with_flags(tenants=tenants)
+    sources = PlanSources(kubeconfig=kubeconfig, controller=controller, paths=(str(path),) if files else (), **options)
     omissions: list[Omission] = []
 
     async def work() -> PlanReport:

@@ -23,6 +23,7 @@ from manager.render.pool import Renderer
 from manager.stakater.rendering import TemplateSource
 from manager.stakater.v1.rendering import render_instances
 from policy.account import Accounts
+from policy.settings import ControllerSettings
 from policy.substitution import TENANT_LABEL
 from policy.tenancy import Unit, tenancy
 from tests.support.objects import Objects
@@ -145,7 +146,7 @@ def bench(renderer: Renderer) -> Bench:
         renderer=renderer,
         schemas=Schemas(raw),
         tenancy=tenancy((), spaces),
-        accounts=Accounts(manager_namespace="copyhold-system"),
+        settings=ControllerSettings(Accounts(manager_namespace="copyhold-system")),
         index=TargetIndex(),
         exists=lambda _: True,
         created_by=nobody,

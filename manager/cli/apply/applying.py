@@ -56,7 +56,7 @@ async def apply_objects(
             planner = session.planner_for(change.parents, Folder(found))
             final = await final_roles(planner, change.parents, RoleScope(options.scope), change.forecast)
     _show_change(change, final, verbose=options.verbose)
-    warn([*retention_warnings(change.parents, session.planner.permit_keep_for), *review(change.forecast)])
+    warn([*retention_warnings(change.parents, session.planner.settings.permit_keep_for), *review(change.forecast)])
     if accepted is None and change.roles.wanted:
         for parent in (report.parent for report in change.forecast.unknown if report.parent.namespace):
             users = f"every user who can run Pods in namespace {parent.namespace} can use them"

@@ -28,7 +28,7 @@ _LASTING = (Risk.ESCALATE, Risk.GRANTS, Risk.SECRETS)
 
 async def offer_role(session: Session, offer: Offer, options: Options, *, replaces: bool, exports: bool) -> int:
     """Apply or print the objects of an offer, and return the exit code."""
-    default = session.planner.permit_keep_for
+    default = session.planner.settings.permit_keep_for
     if default and extended_seconds(default) > extended_seconds(offer.keep_for):
         offer = replace(offer, keep_for=default)
     try:

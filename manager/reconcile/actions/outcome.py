@@ -12,12 +12,10 @@ from manager.kube.interfaces import Cluster
 from manager.reconcile.applying.denials import Denials
 from manager.reconcile.applying.writing import UNGUARDED, RecreateGuard
 from manager.reconcile.planning.live import CreatedBy
+from policy.defaults import WIDTH
 from policy.plan.decide import Decision, Owner
 from policy.plan.records import settle
 from policy.ssa.ownership import Live
-
-MAX_CONCURRENT_WRITES = 24
-"""Concurrent requests for targets. More do not make a kube-apiserver faster."""
 
 
 @value_class
@@ -60,7 +58,7 @@ class ExecuteOptions:
     between: Between | None = None
     until: datetime | None = None  # nothing is applied from this time on
     whole: bool = False  # after a failure, skip the later ranks (for a permit: the permissions)
-    width: int = MAX_CONCURRENT_WRITES
+    width: int = WIDTH
     denials: Denials = field(default_factory=Denials)
     writers: asyncio.Semaphore | None = None  # limits the concurrent writes of several plans
     stopped: Stopped = never

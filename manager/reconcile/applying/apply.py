@@ -209,7 +209,11 @@ async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks:
             tally.count(outcome, last=last)
             if key in tally.stale:  # no urgent batch may decide about it before it is planned again
                 state.in_flight.add(key)
-            if isinstance(outcome.problem, Unavailable) and tally.outages == REPORT_AFTER and len(tally.unsent) > ctx.width:
+            if (
+                isinstance(outcome.problem, Unavailable)
+                and tally.outages == REPORT_AFTER
+                and len(tally.unsent) > ctx.settings.width
+            ):
                 await _report_outage(state, hooks, outcome.problem)
     finally:
         state.in_flight.difference_update(decision.key for decision in plan.writes)
@@ -248,7 +252,7 @@ def _options(ctx: ReconcileContext, state: ParentState, hooks: ApplyHooks) -> Ex
         between=hooks.between,
         until=hooks.until,
         whole=hooks.whole,
-        width=ctx.width,
+        width=ctx.settings.width,
         writers=hooks.turns.writers,
         stopped=hooks.stopped,
         recreate=guard_batch(ctx, state),

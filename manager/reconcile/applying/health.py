@@ -95,7 +95,7 @@ class HealthChecks:
         """Read and check the targets that are due. Returns the problems that need a retry, with their units."""
         failures: list[tuple[str, Problem]] = []
         due = iter(self._due.values())
-        while part := list(islice(due, self._ctx.width)):
+        while part := list(islice(due, self._ctx.settings.width)):
             bodies = await gathered(self._read(record) for record, _ in part)
             results = await self._evaluate(part, bodies)
             for (record, known), body in zip(part, bodies, strict=True):

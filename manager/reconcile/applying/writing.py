@@ -21,6 +21,7 @@ from policy.plan.writing.rejections import claim, leftovers, recreates, with_rem
 from policy.plan.writing.write_options import (
     lacks_owner,
 )
+from policy.settings import DEFAULTS, ControllerSettings
 from policy.ssa.payload import payload
 
 OBSTACLES = 2
@@ -32,7 +33,7 @@ class RecreateGuard:
     """The checks of `policy.recreate` that need more than the target. `check` raises a Problem if the target must stay."""
 
     check: Callable[[Owner, Decision], Awaitable[None]] | None = None
-    confirms_data: bool = False  # the flag --confirm-data-deletion
+    settings: ControllerSettings = DEFAULTS
 
 
 UNGUARDED = RecreateGuard()
@@ -82,14 +83,14 @@ async def _resolve_rejection(
 
     if guard.check is not None:
         await guard.check(owner, decision)
-    create = await check_recreate(cluster, owner, decision, problem, confirms_data=guard.confirms_data)
+    create = await check_recreate(cluster, owner, decision, problem, guard.settings)
     if not await cluster.delete(resource, key.namespace, key.name, uid=live.uid, resource_version=live.version, actor=actor):
         raise Stale(f"{key} is being deleted, and is created again after that")
     return create
 
 
 async def check_recreate(
-    cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected, *, confirms_data: bool
+    cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected, settings: ControllerSettings
 ) -> Decision:
     """Return the Create that replaces the live object. Raises if the server would refuse it, or if a confirmation is missing."""
     desired = decision.item.desired
@@ -111,7 +112,7 @@ async def check_recreate(
         lacks_verb = changes_role(decision, owner, problem) and denial_in(denied) is not None
         if not lacks_verb or not await _may_create_by_name(cluster, owner, decision):
             raise
-    check_confirmed(decision, problem, live, confirms_data=confirms_data)
+    check_confirmed(decision, problem, live, settings)
     return create
 
 

@@ -24,6 +24,7 @@ from manager.render.pool import Renderer
 from policy.account import Accounts
 from policy.plan.order import Plan
 from policy.removal.budget import Pruned
+from policy.settings import ControllerSettings
 from policy.tenancy import Tenancy, Unit, reserved_namespaces
 
 NO_UNIT = "-"
@@ -69,7 +70,7 @@ class PlanContext:
     renderer: Renderer
     schemas: Schemas
     tenancy: Tenancy
-    accounts: Accounts
+    settings: ControllerSettings
     index: TargetIndex
     exists: Callable[[str], bool]
     created_by: CreatedBy
@@ -83,12 +84,16 @@ class PlanContext:
     check_create: Callable[..., Awaitable[None]] | None = None  # `Cluster.check_create`, if there is a server
     refresh: Refresh | None = None  # None if `tenancy` is not from a cache
     await_tenancy: Callable[[], Awaitable[None]] | None = None  # waits until that cache is current, or raises a Problem
-    confirms_data: bool = False  # the flag --confirm-data-deletion
     budget: SourceBudget = field(default_factory=SourceBudget)
     keeps_roles: Callable[[Parent], bool] = lambda _parent: False  # its generated roles are deleted, and wait for it
     deleted_roles: Callable[[Parent], Sequence[Key]] = lambda _parent: ()  # the prune roles that stay for its targets
     memory: PlanMemory | None = None  # for the parents that tenants write
     rbac_options: str = ""  # the options of a command that name its files and its cluster
+
+    @property
+    def accounts(self) -> Accounts:
+        """The configured ServiceAccounts."""
+        return self.settings.accounts
 
     @property
     def reserved(self) -> frozenset[str]:

@@ -74,12 +74,12 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
     if since and ctx.scheduler.plan_context(state.parent).keeps_roles(state.parent):
         # The bindings still work, so a target may go on waiting, as for a confirmation or another parent.
         by_accounts = {names: [each for each in records if each.reason in _DENIED] for names, records in by_accounts.items()}
-        result.requeue_after(WHOLE, ctx.account_grace)
+        result.requeue_after(WHOLE, ctx.settings.account_grace)
     for accounts, records in by_accounts.items():
         if not records or not accounts or not accounts <= since.keys():
             continue
         cause = f"ServiceAccount {' and '.join(sorted(accounts))} does not exist"
-        deadline = max(since[name] for name in accounts) + timedelta(seconds=ctx.account_grace)
+        deadline = max(since[name] for name in accounts) + timedelta(seconds=ctx.settings.account_grace)
         if now >= deadline:
             _leave_behind(ctx, state, records, cause)
             continue

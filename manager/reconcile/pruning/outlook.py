@@ -192,7 +192,7 @@ async def revoke_overdue(ctx: ReconcileContext, state: ParentState) -> Result:
         return Result()
     stopped = never if parent.deleting else Interruption(ctx.scheduler, state).is_due
     await record_choices(ctx, state)
-    return await revoke_ahead(replace(ctx, patience=0.0), state, unsaved, stopped)
+    return await revoke_ahead(ctx.without_delay(), state, unsaved, stopped)
 
 
 async def _revoke_for_next_spec(ctx: ReconcileContext, state: ParentState, interruption: Interruption) -> bool:

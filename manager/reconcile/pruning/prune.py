@@ -50,7 +50,7 @@ async def prune_all(
     """Prune every target in the inventory. `fresh` reads the targets first, and `adjust` edits the judged plan."""
     state.want(frozenset())
     plan = await _plan(ctx, state, frozenset(state.records) if fresh else None)
-    result = await prune(replace(ctx, patience=0.0), state, plan, write, NO_APPLIES, adjust=adjust)
+    result = await prune(ctx.without_delay(), state, plan, write, NO_APPLIES, adjust=adjust)
 
     waiting, retries = await revoke(ctx, state, plan.owner, remaining_bindings(state, plan))
     state.note_revocations(waiting)
@@ -183,7 +183,7 @@ class Pruning:
         if not outdated:
             return plan
         self.result.requeue_after(WHOLE, OUTDATED_DELAY)
-        self.state.retries.postpone(outdated, since=self.ctx.clock.monotonic() - self.ctx.patience)
+        self.state.retries.postpone(outdated, since=self.ctx.clock.monotonic() - self.ctx.settings.patience)
         return plan.having(decision for decision in plan.decisions if decision.key not in outdated)
 
     def _follow_claims(self, judged: Judged) -> Plan:
@@ -202,7 +202,7 @@ class Pruning:
     def _is_delayed(self, key: Key | None) -> bool:
         """Whether a removal waits for its delay, or for the reconcile after it. An overdue one must not hold back others."""
         since = None if key is None else self.state.retries.unwanted.get(key)
-        return since is not None and self.ctx.clock.monotonic() < since + self.ctx.patience + SHORT_WAIT
+        return since is not None and self.ctx.clock.monotonic() < since + self.ctx.settings.patience + SHORT_WAIT
 
 
 def _is_newly_confirmed(state: ParentState, removal: Decision) -> bool:
@@ -261,7 +261,7 @@ def delay_pruning(ctx: ReconcileContext, state: ParentState, plan: Plan) -> tupl
     result = Result()
     decisions = []
     for decision in plan.decisions:
-        if wait := state.retries.removal_wait(decision, now, ctx.patience):
+        if wait := state.retries.removal_wait(decision, now, ctx.settings.patience):
             result.requeue_after(unit_of(decision), wait)
         else:
             decisions.append(decision)

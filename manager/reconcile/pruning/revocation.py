@@ -102,7 +102,7 @@ async def _remove_people(
     ctx: ReconcileContext, state: ParentState, owner: Owner, ending: list[tuple[Decision, frozenset[Person]]]
 ) -> dict[Key, Revocation]:
     """Returns the failures."""
-    writers = asyncio.Semaphore(ctx.width)
+    writers = asyncio.Semaphore(ctx.settings.width)
     failed = {}
     removed = []
 

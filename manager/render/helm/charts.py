@@ -4,7 +4,7 @@ import asyncio
 from collections import OrderedDict
 from collections.abc import Sequence
 from hashlib import sha256
-from typing import Final
+from typing import Any, Final
 
 import orjson
 
@@ -16,6 +16,7 @@ from manager.render.helm.chart import ChartRef, Release
 from manager.render.helm.lookup import Lookup
 from manager.render.helm.pull import job as pulling
 from policy.chart_addresses import Network
+from policy.settings import ControllerSettings
 
 __all__ = ["ChartRef", "Charts", "Release", "RepositoryUnreachable"]
 
@@ -61,6 +62,12 @@ class Charts:
         )
         self._runs = asyncio.Semaphore(concurrent_runs)
         self._results: OrderedDict[str, str] = OrderedDict()
+
+    @classmethod
+    def of(cls, settings: ControllerSettings, **more: Any) -> "Charts":
+        """The renderer that the controller's settings describe. `more` has further arguments of the constructor."""
+        mismatch = settings.allow_chart_digest_mismatch
+        return cls(settings.helm, allowed=settings.chart_addresses, allow_digest_mismatch=mismatch, **more)
 
     async def render(self, release: Release) -> str:
         """Return the YAML of a release: its CRDs, objects and hooks, without tests. `installs` selects the hooks to apply.

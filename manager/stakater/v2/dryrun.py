@@ -110,7 +110,7 @@ async def _dry_run(ctx: ReconcileContext, plan: Plan) -> list[tuple[Key, Problem
     spaces = _new_namespaces(plan)
     writes = [each for each in plan.writes if each.item.desired is not None and each.verb is not Verb.REMOVE]
     asked = [each for each in writes if each.key.namespace not in spaces and not each.keeps_content]
-    lanes, denials = asyncio.Semaphore(ctx.width), Denials()
+    lanes, denials = asyncio.Semaphore(ctx.settings.width), Denials()
 
     async def answer(decision: Decision) -> Problem | None:
         async with lanes:

@@ -144,7 +144,7 @@ class _Reconcile:
         self.state.put_removals(leaving)
         self.state.retries.keep(proposal.wanted)
         risks_data = any(has_data(removal.item.record) for removal in leaving.removals)
-        ctx = self.ctx if risks_data else replace(self.ctx, patience=0.0)  # the Template of its next parent may follow
+        ctx = self.ctx if risks_data else self.ctx.without_delay()  # the Template of its next parent may follow
         self.result.merge(await prune(ctx, self.state, leaving, self._save_inventory, NO_APPLIES))
         await self._succeed(made, made.template)
 

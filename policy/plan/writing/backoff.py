@@ -12,9 +12,6 @@ FIGHT_WINDOW = 60.0
 FIGHT_LIMIT = 5
 FIGHT_CAP = 60.0
 
-ACCOUNT_GRACE = 60.0
-"""The default time that a deleted parent waits for its missing ServiceAccount."""
-
 FOLLOW_BURST = 20
 FOLLOW_EVERY = 1.0
 

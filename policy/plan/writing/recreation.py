@@ -10,6 +10,7 @@ from policy.kube.cluster_objects import belongs_to_cluster
 from policy.kube.contents import is_binding, is_stateless, keeps_claims
 from policy.plan.decision import Decision, Owner
 from policy.plan.messages.failures import some
+from policy.settings import DEFAULTS, ControllerSettings
 
 
 def may_recreate(decision: Decision, owner: Owner) -> bool:
@@ -52,14 +53,16 @@ def replaces_data(decision: Decision) -> bool:
     return generated or not is_stateless(decision.key)
 
 
-def check_confirmed(decision: Decision, problem: Rejected, live: Manifest | None, *, confirms_data: bool = False) -> None:
+def check_confirmed(
+    decision: Decision, problem: Rejected, live: Manifest | None, settings: ControllerSettings = DEFAULTS
+) -> None:
     """Raise Invalid (RecreateBlocked) if recreating the target needs a confirmation, and no user has given it."""
     record = decision.item.record
     if record and record.change and record.change.confirmed == Reason.RECREATE_BLOCKED:
         return
 
     requested = any(source and source.policy.confirm_deletion for source in (decision.item.desired, record))
-    exempt = not confirms_data and live is not None and keeps_claims(live)
+    exempt = not settings.confirm_data_deletion and live is not None and keeps_claims(live)
     if requested or (replaces_data(decision) and not exempt):
         fields = some(sorted(problem.fields))
         raise Invalid(Reason.RECREATE_BLOCKED, f"{fields} cannot be changed, and recreating the object needs a confirmation")

@@ -6,8 +6,6 @@ from policy.plan.decision import Decision
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
 
-MAX_TENANT_TARGETS = 50_000
-
 
 def admitted(records: RecordIndex) -> int:
     """The number of a parent's targets that count towards the limit."""

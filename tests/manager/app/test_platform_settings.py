@@ -18,7 +18,7 @@ def test_the_flag_offers_every_preset():
 def test_trusted_roles_replace_those_of_the_preset():
     assert chosen_preset(PRESETS["eks"], ("ops",)).trusted_roles == ("ops",)
     with pytest.raises(click.UsageError, match="--platform eks"):
-        chosen_preset(None, ("ops",))
+        chosen_preset(PRESETS["none"], ("ops",))
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,7 @@
 """The controller publishes its settings outside copyhold-system, and a user without any role reads them."""
 
 from collections.abc import AsyncIterator, Iterator
-from dataclasses import fields, replace
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -11,7 +11,6 @@ from apis.intent import Identity
 from apis.kind import EVERY
 from manager.app.publisher import PERIOD, RETRY, Publisher, settings_of
 from manager.cli.plan_sources import PlanSources
-from manager.controller.controller import Options
 from manager.election.elector import NoElection
 from manager.election.group import ElectionGroup
 from manager.kube.client import ApiCluster
@@ -22,6 +21,7 @@ from manager.transport.endpoint import As
 from manager.web.viewer import Viewer
 from policy.account import Accounts, by_family
 from policy.published_settings import AFFECTED_KINDS
+from policy.settings import ControllerSettings, assumed_settings
 from policy.tenancy import TenantSource
 from tests.realserver.access import Access
 from tests.support.api import Api, ref
@@ -36,8 +36,10 @@ BINDING = ref("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", NAME)
 ACCOUNTS = Accounts(
     Identity(HOME, "a"), HOME, frozenset({Identity(HOME, "b")}), by_family(Identity(HOME, "c"), Identity(HOME, "d"))
 )
-OPTIONS = Options(ACCOUNTS, families=EVERY, tenants=TenantSource.CAPSULE, confirm_data_deletion=True, max_tenant_targets=7)
-SETTINGS = settings_of(OPTIONS, 99, allow_chart_digest_mismatch=True)
+OPTIONS = ControllerSettings(
+    ACCOUNTS, families=EVERY, tenants=TenantSource.CAPSULE, confirm_data_deletion=True, max_tenant_targets=7
+)
+SETTINGS = settings_of(OPTIONS.with_flags(max_template_steps=99, allow_chart_digest_mismatch=True))
 OLDER = SETTINGS.model_copy(update={"version": "0.0.1"})
 
 
@@ -78,9 +80,9 @@ def test_the_embedded_cluster_gets_the_shipped_roles() -> None:
 
 async def test_a_command_learns_every_setting(publisher: Publisher, user: Viewer, capsys: pytest.CaptureFixture[str]) -> None:
     await publisher.attempt()
-    learned = await PlanSources().with_settings_of(user.cluster)
-    changed = {each.name for each in fields(learned) if getattr(learned, each.name) != each.default}
-    assert changed == {*AFFECTED_KINDS, "namespace", "families"}
+    learned = (await PlanSources().with_settings_of(user.cluster)).controller
+    assert learned.explicit == {*AFFECTED_KINDS, "namespace", "families"}
+    assert settings_of(learned) == SETTINGS
     assert (learned.accounts, learned.families) == (ACCOUNTS, EVERY)
     assert (learned.max_tenant_targets, learned.max_template_steps) == (7, 99)
     assert capsys.readouterr().err == ""
@@ -92,7 +94,7 @@ async def test_the_console_finds_the_namespace_of_the_keys(user: Viewer) -> None
 
 async def test_another_version_is_a_warning(publisher: Publisher, user: Viewer, capsys: pytest.CaptureFixture[str]) -> None:
     await replace(publisher, settings=OLDER).attempt()
-    assert (await PlanSources().with_settings_of(user.cluster)).accounts == ACCOUNTS
+    assert (await PlanSources().with_settings_of(user.cluster)).controller.accounts == ACCOUNTS
     assert "the controller has 0.0.1" in capsys.readouterr().err
 
 
@@ -105,7 +107,7 @@ async def test_settings_in_a_tenants_namespace_are_ignored(
         owner.apply(manifest).expect(200, 201)
     if not has_binding:
         owner.delete(BINDING).expect(200)
-    sources = PlanSources(explicit=frozenset({"namespace"}))
+    sources = PlanSources(controller=assumed_settings().with_flags(namespace="copyhold-system"))
     assert await sources.with_settings_of(user.cluster) == sources
     assert "note: the controller's settings are unknown" in capsys.readouterr().err
 
@@ -116,7 +118,9 @@ async def test_an_edit_is_reported_and_repaired(
     await publisher.attempt()
     before = owner.get(CONFIG_MAP).body["data"]
     owner.merge_patch(CONFIG_MAP, {"data": {"all": "{", "other": "x"}}).expect(200)
-    assert await PlanSources().with_settings_of(user.cluster) == PlanSources(namespace=HOME)
+    assert await PlanSources().with_settings_of(user.cluster) == PlanSources(
+        controller=assumed_settings().with_flags(namespace=HOME)
+    )
     assert f"ConfigMap {HOME}/{NAME}: data.all is not valid" in capsys.readouterr().err
     await publisher.attempt()
     assert owner.get(CONFIG_MAP).body["data"] == before

@@ -19,6 +19,7 @@ from manager.app.settings import Settings
 from manager.cli import common
 from manager.cli.commands import main
 from manager.cli.common import plain
+from policy.settings import FLAGS, ControllerSettings
 
 PARENT = """
 apiVersion: copyhold.dev/v1alpha1
@@ -187,10 +188,15 @@ def started(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
     return seen
 
 
+def settings_with(**flags: Any) -> Settings:
+    controller = {name: flags.pop(name) for name in FLAGS.intersection(flags)}
+    return Settings(ControllerSettings().with_flags(**controller), **flags)
+
+
 def test_run_has_defaults_for_everything(started: list[Any], monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(common, "ACCOUNT", tmp_path)
     assert call("run", "--identity", "me").exit_code == 0
-    assert started == [("info", None), Settings(identity="me", listen="127.0.0.1:8080")]
+    assert started == [("info", None), settings_with(identity="me", listen="127.0.0.1:8080")]
 
 
 def test_run_in_a_pod_knows_its_namespace(started: list[Any], monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -198,7 +204,7 @@ def test_run_in_a_pod_knows_its_namespace(started: list[Any], monkeypatch: pytes
     (tmp_path / "token").write_text("x")
     monkeypatch.setattr(common, "ACCOUNT", tmp_path)
     assert call("run", "--identity", "me").exit_code == 0
-    assert started[1] == Settings(identity="me", namespace="tools", listen=":8080")
+    assert started[1] == settings_with(identity="me", namespace="tools", listen=":8080")
 
 
 def test_run_takes_the_names_of_notification_secrets(started: list[Any]) -> None:
@@ -212,7 +218,7 @@ def test_run_takes_only_a_duration_as_the_default_retention(started: list[Any]) 
     for wrong in ("90", "soon", "-1h", "1s" * 17):
         assert (call("run", f"--permit-keep-for={wrong}").exit_code, started) == (2, [])
     assert call("run", "--permit-keep-for=90d").exit_code == 0
-    assert started[1].permit_keep_for == "90d"
+    assert started[1].controller.permit_keep_for == "90d"
 
 
 @pytest.mark.parametrize("url", ["https://permits.example.com", "https://[::1]:8443/", "http://localhost:8080"])
@@ -249,7 +255,7 @@ def test_run_passes_every_option_on(started: list[Any]) -> None:
     assert call("run", *words.split()).exit_code == 0
     assert started == [
         ("debug", True),
-        Settings(
+        settings_with(
             kubeconfig="k",
             context="c",
             default_account=Identity("a", "b"),
@@ -278,7 +284,7 @@ def test_run_passes_on_the_api_group_options(started: list[Any]) -> None:
         "--health-probe-bind-address :8081 --kind templateinstances.templates.v2.stakater.com --kind tr"
     )
     assert call("run", *words.split()).exit_code == 0
-    assert started[1] == Settings(
+    assert started[1] == settings_with(
         identity="i",
         families=NATIVE | {Family.V1, Family.V2},
         kinds=kinds_named("TenantResource.copyhold.dev", "TemplateInstance.templates.v2.stakater.com"),
@@ -296,7 +302,7 @@ def test_run_passes_on_the_api_group_options(started: list[Any]) -> None:
 def test_api_group_selects_all_its_kinds(started: list[Any]) -> None:
     words = "--family stakater-v1 --family stakater-v2 --kind templates.v2.stakater.com --identity i --listen"
     assert call("run", *words.split(), "").exit_code == 0
-    assert started[1].kinds == kinds_named("TemplateInstance.templates.v2.stakater.com")
+    assert started[1].controller.kinds == kinds_named("TemplateInstance.templates.v2.stakater.com")
     assert not started[1].native
 
 
@@ -305,7 +311,7 @@ def test_run_accepts_the_switches_of_template_operator(started: list[Any], monke
     monkeypatch.setenv("TEMPLATEINSTANCE_CONTROLLER", "true")
     monkeypatch.setenv("SERVICE_ACCOUNT_NAME", "operator")
     assert call("run", "--identity", "i", "--namespace", "n", "--listen", "").exit_code == 0
-    assert started[1] == Settings(
+    assert started[1] == settings_with(
         identity="i",
         namespace="n",
         families=NATIVE | {Family.V1},

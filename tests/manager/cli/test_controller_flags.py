@@ -4,9 +4,8 @@ import pytest
 from click.testing import CliRunner
 
 from manager.cli.commands import main
-from manager.cli.plan_sources import PlanSources
-from policy.plan.writing.target_limit import MAX_TENANT_TARGETS
-from policy.published_settings import AFFECTED_KINDS
+from policy.published_settings import AFFECTED_KINDS, PublishedSettings
+from policy.settings import DEFAULTS, FLAGS
 
 
 @pytest.mark.parametrize("command", ["explain", "plan", "rbac", "render"])
@@ -23,5 +22,13 @@ def test_a_flag_of_plan_can_override_each_setting() -> None:
         assert options[name].type.name != "boolean" or options[name].secondary_opts
 
 
-def test_the_default_target_limit_is_that_of_the_controller() -> None:
-    assert PlanSources().max_tenant_targets == MAX_TENANT_TARGETS
+@pytest.mark.parametrize("command", ["run", "up", "test", "explain", "plan", "rbac", "render"])
+def test_the_default_of_a_flag_is_that_of_its_setting(command: str) -> None:
+    with main.commands[command].make_context(command, ["name"] * (command in ("test", "explain"))) as context:
+        flags = {name: value for name, value in context.params.items() if name in FLAGS - {"namespace"}}
+    assert flags
+    assert DEFAULTS.with_flags(**flags) == DEFAULTS
+
+
+def test_each_published_value_is_a_setting() -> None:
+    assert PublishedSettings.model_fields.keys() - {"version", "kinds", "leases"} == AFFECTED_KINDS.keys() <= FLAGS

@@ -25,6 +25,7 @@ from manager.render.pool import Renderer
 from manager.stakater.families import DROP_IN
 from policy.account import Accounts
 from policy.inventory import Shard, StoredInventory, plan_write
+from policy.settings import assumed_settings
 from tests.realserver.access import Access
 from tests.support import templates
 from tests.support.api import Api, ref
@@ -44,7 +45,16 @@ async def planned(renderer: Renderer, *manifests: Manifest, account: Identity | 
     """The plan over these objects, without a server."""
     folder = Folder(Found(deepcopy(manifest), f"file line {number}") for number, manifest in enumerate(manifests, 1))
     accounts = Accounts(families=dict.fromkeys(DROP_IN, account) if account is not None else {})
-    return await plan(Planner(folder, renderer, Schemas(openapi(folder)), accounts, OfflinePreview(folder), NOW))
+    return await plan(
+        Planner(
+            folder,
+            renderer,
+            Schemas(openapi(folder)),
+            replace(assumed_settings(), accounts=accounts),
+            OfflinePreview(folder),
+            NOW,
+        )
+    )
 
 
 def verbs(sheets: tuple[PlanReport, ...]) -> list[tuple[str, str, str]]:

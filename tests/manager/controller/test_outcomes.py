@@ -8,7 +8,7 @@ import pytest
 from apis.intent import Family
 from apis.record import Record
 from manager.app.wiring import WiredController
-from manager.controller.controller import Controller, Options
+from manager.controller.controller import Controller
 from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.state import ParentState
@@ -16,6 +16,7 @@ from manager.reconcile.storage.inventory import Inventory
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from policy.plan.decide import Decision, Verb
+from policy.settings import ControllerSettings
 from policy.ssa.ownership import Live
 from tests.support.build import ME, OTHER, hold, item, live, parent, record, want
 from tests.support.objects import Objects
@@ -32,7 +33,7 @@ TAKEN = (hold(ME), hold(OTHER, fields="0000000000000000"))
 
 def controller(**options: Any) -> Controller:
     """A controller that has not been started."""
-    return WiredController(cast(Cluster, Objects()), cast(Renderer, None), cast(Schemas, None), Options(**options))
+    return WiredController(cast(Cluster, Objects()), cast(Renderer, None), cast(Schemas, None), ControllerSettings(**options))
 
 
 def parent_state(of: Controller, uid: str, *records: Record) -> ParentState:

@@ -2,6 +2,7 @@
 
 import json
 from copy import deepcopy
+from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -26,6 +27,7 @@ from manager.render.pool import Renderer
 from policy.account import Accounts
 from policy.inventory import status_items
 from policy.plan.decide import Decision, Verb
+from policy.settings import assumed_settings
 from tests.support.api import ref
 from tests.support.build import ME, OWNER, applied, entry, item, live, parent, record, stored, want
 from tests.support.stage import Stage, config_map, group
@@ -58,7 +60,14 @@ async def planned(
 ) -> tuple[PlanReport, ...]:
     """The plan over these objects, without a server."""
     folder = Folder(Found(deepcopy(manifest), f"file line {number}") for number, manifest in enumerate(manifests, 1))
-    planner = Planner(folder, renderer, Schemas(openapi(folder)), Accounts(**accounts), OfflinePreview(folder), NOW)
+    planner = Planner(
+        folder,
+        renderer,
+        Schemas(openapi(folder)),
+        replace(assumed_settings(), accounts=Accounts(**accounts)),
+        OfflinePreview(folder),
+        NOW,
+    )
     return await plan(planner, names)
 
 

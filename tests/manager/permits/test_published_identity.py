@@ -5,15 +5,15 @@ from unittest.mock import AsyncMock
 import pytest
 
 from manager.app.publisher import settings_of
-from manager.controller.controller import Options
 from manager.permit_client.identity import comparable
 from policy.permits.actors import same
 from policy.platforms import PRESETS
+from policy.settings import ControllerSettings
 
 
 @pytest.mark.parametrize("platform", ["eks", "none"])
 async def test_the_preset_also_separates_the_requesters_of_older_permits(platform):
-    published = settings_of(Options(platform=PRESETS[platform]), 1, allow_chart_digest_mismatch=False)
+    published = settings_of(ControllerSettings(platform=PRESETS[platform]))
     binding = {"subjects": [{"kind": "ServiceAccount", "namespace": "copyhold-system"}]}
     reader = AsyncMock()
     reader.get.side_effect = [binding, {"data": {"all": published.model_dump_json(by_alias=True)}}]

@@ -91,9 +91,9 @@ async def test_only_denied_targets_are_left_behind_while_the_roles_of_a_missing_
     waiting = record(want("waiting"), reason=Reason.HANDOVER_PENDING)
     state = await scene.state(parent(**DELETING), waiting, record(reason=Reason.FORBIDDEN))
     await give_up_without_account(scene.ctx, state)
-    scene.now += timedelta(seconds=scene.ctx.account_grace)
+    scene.now += timedelta(seconds=scene.ctx.settings.account_grace)
     result = await give_up_without_account(scene.ctx, state)
-    assert (list(state.records.values()), result.after) == ([waiting], {WHOLE: scene.ctx.account_grace})
+    assert (list(state.records.values()), result.after) == ([waiting], {WHOLE: scene.ctx.settings.account_grace})
 
 
 async def test_a_parent_without_its_finalizer_reports_the_targets_that_it_cannot_prune(scene):

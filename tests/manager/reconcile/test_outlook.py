@@ -16,6 +16,7 @@ from manager.reconcile.pruning.outlook import revoke_overdue, revoking_if_slow
 from manager.transport.client import REVOKING
 from policy.plan.decision import Decision, Item, Verb
 from policy.removal.budget import FLOOR, WINDOW, Pruned
+from policy.settings import ControllerSettings
 from policy.tenancy import tenancy
 from tests.policy.test_tenancy import space, tenant
 from tests.support.build import ME, OTHER, parent, record
@@ -126,7 +127,7 @@ async def test_a_parent_without_its_finalizer_revokes_nothing():
 async def test_a_deleted_parent_revokes_without_a_delay_or_a_budget(cordoned):
     scene = Reconciling()
     await scene.start(BOTH, SETTINGS)
-    scene.ctx = replace(scene.ctx, patience=5.0)
+    scene.ctx = replace(scene.ctx, settings=ControllerSettings(patience=5.0))
     scene.current.count_pruned(FLOOR, NOW.timestamp())
     scene.edit(metadata={"deletionTimestamp": ENDED}, cordoned=cordoned)
     await queued(scene)

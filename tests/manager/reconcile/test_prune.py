@@ -15,6 +15,7 @@ from policy.removal.confirmations import delays, is_confirmed
 from policy.removal.evidence import NO_APPLIES
 from policy.removal.handover import SHORT_WAIT
 from policy.removal.orphaning import orphan_groups
+from policy.settings import ControllerSettings
 from policy.ssa.lineage import Lineage
 from policy.tenancy import tenancy
 from tests.policy.test_tenancy import space, tenant
@@ -87,7 +88,7 @@ async def test_a_target_that_the_current_tenancy_wants_stays_until_the_next_reco
     plan = scene.removal(MAP)
     state = await state_for(scene, plan)
     state.retries.postpone([MAP.key], since=0.0)
-    ctx = replace(scene.ctx, patience=5.0)
+    ctx = replace(scene.ctx, settings=ControllerSettings(patience=5.0))
     result = await prune(
         ctx, state, plan, save_nothing, NO_APPLIES, planned=tenancy([tenant("solar")], [space("solar-dev", of="solar")])
     )
@@ -104,7 +105,7 @@ async def test_a_target_is_not_offered_to_a_parent_that_is_about_to_lose_its_sou
     plan = scene.removal(MAP)
     state = await state_for(scene, plan, record(source))
     state.retries.postpone([MAP.key, source.key], since=scene.ctx.clock.monotonic() - 5.0 - overdue)
-    await prune(replace(scene.ctx, patience=5.0), state, plan, save_nothing, NO_APPLIES)
+    await prune(replace(scene.ctx, settings=ControllerSettings(patience=5.0)), state, plan, save_nothing, NO_APPLIES)
     assert (scene.cluster.sent, state.records[MAP.key].reason) == ([], reason)
 
 

@@ -28,6 +28,7 @@ from policy.plan.order import Plan
 from policy.plan.subjects import Person
 from policy.removal.evidence import NO_APPLIES, Claim
 from policy.removal.handover import SHORT_WAIT
+from policy.settings import ControllerSettings
 from policy.ssa.ownership import observe
 from tests.policy.test_tenancy import WORLD, intent
 from tests.support.build import ME, OTHER, OWNER, hold, item, live, parent, record, want
@@ -237,7 +238,7 @@ async def test_an_outdated_parent_prunes_nothing(scene, newer):
 
 
 async def test_a_removal_is_delayed_unless_the_parent_prunes_everything(scene):
-    ctx = replace(scene.ctx, patience=5.0)
+    ctx = replace(scene.ctx, settings=ControllerSettings(patience=5.0))
     state = await scene.state(parent(), record())
     result = await prune(ctx, state, removal(scene), save_nothing, NO_APPLIES)
     assert (scene.cluster.sent, result.after) == ([], {MAP.unit: 5.0})
@@ -332,9 +333,9 @@ async def test_targets_are_left_behind_after_the_grace_period_of_a_missing_accou
     result = await give_up_without_account(scene.ctx, state)
     waiting = state.records[MAP.key]
     assert (waiting.ok, waiting.reason, ACCOUNT in waiting.message) == (False, Reason.ACCOUNT_MISSING, True)
-    assert result.after == {WHOLE: scene.ctx.account_grace}
+    assert result.after == {WHOLE: scene.ctx.settings.account_grace}
 
-    scene.now += timedelta(seconds=scene.ctx.account_grace)
+    scene.now += timedelta(seconds=scene.ctx.settings.account_grace)
     await give_up_without_account(scene.ctx, state)
     [(*event, note)] = scene.events
     assert not state.records
@@ -357,14 +358,16 @@ async def test_a_target_that_may_still_be_pruned_is_not_left_behind(scene, exist
     scene.add_target(want(existing, kind="ServiceAccount", namespace="platform"))
     state = await scene.state(parent(), record(account="platform/former", reason=reason))
     scene.cluster.problems = problems
-    await give_up_without_account(replace(scene.ctx, account_grace=0), state)
+    await give_up_without_account(replace(scene.ctx, settings=ControllerSettings(account_grace=0, patience=0.0)), state)
     assert MAP.key in state.records
 
 
 async def test_a_target_without_a_known_service_account_is_not_left_behind(scene):
-    scheduler = SingleCall(replace(scene.plan_ctx, accounts=Accounts()))
+    scheduler = SingleCall(replace(scene.plan_ctx, settings=ControllerSettings(Accounts())))
     state = await scene.state(parent(), record(account=""))
-    await give_up_without_account(replace(scene.ctx, scheduler=scheduler, account_grace=0), state)
+    await give_up_without_account(
+        replace(scene.ctx, scheduler=scheduler, settings=ControllerSettings(account_grace=0, patience=0.0)), state
+    )
     assert state.records[MAP.key] == record(account="")
 
 
@@ -372,7 +375,7 @@ async def test_each_target_is_given_up_by_its_own_service_accounts(scene):
     scene.add_target(want("existing", kind="ServiceAccount", namespace="platform"))
     records = [record(want(name), account=f"platform/{name}") for name in ("existing", "missing", "also-missing")]
     state = await scene.state(parent(), *records)
-    await give_up_without_account(replace(scene.ctx, account_grace=0), state)
+    await give_up_without_account(replace(scene.ctx, settings=ControllerSettings(account_grace=0, patience=0.0)), state)
     assert [key.name for key in state.records] == ["existing"]
 
 

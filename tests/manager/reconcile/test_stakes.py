@@ -25,6 +25,7 @@ from policy.record_index import RecordIndex
 from policy.removal.confirmations import confirm, is_confirmed
 from policy.removal.containers import Stay
 from policy.removal.evidence import NO_APPLIES, InventoryView
+from policy.settings import ControllerSettings
 from policy.ssa.ownership import observe
 from policy.tenancy import TenantSource, tenancy
 from tests.policy.test_tenancy import WORLD
@@ -112,7 +113,9 @@ async def test_a_confirmation_is_recorded_while_its_removal_is_delayed():
     scene = Scene()
     state = await scene.state(parent(), record())
     removal = Decision(item(None, live(hold()), confirm(record(), Reason.PRUNE_BLOCKED)), Verb.REMOVE, Reason.NOT_WANTED)
-    await prune(replace(scene.ctx, patience=1.0), state, Plan(OWNER, (removal,)), save_nothing, NO_APPLIES)
+    await prune(
+        replace(scene.ctx, settings=ControllerSettings(patience=1.0)), state, Plan(OWNER, (removal,)), save_nothing, NO_APPLIES
+    )
     assert is_confirmed(state.records[MAP.key], Reason.PRUNE_BLOCKED)
 
 
@@ -123,7 +126,9 @@ async def test_data_of_another_parent_keeps_its_namespace_if_it_needs_a_confirma
 
     scene = Scene()
     scene.add_parent(parent("other", uid=OTHER))
-    plan_ctx = replace(scene.plan_ctx, records_of=records_of, confirms_data=confirms_data)
+    plan_ctx = replace(
+        scene.plan_ctx, records_of=records_of, settings=replace(scene.plan_ctx.settings, confirm_data_deletion=confirms_data)
+    )
     contents = await OtherContents(plan_ctx, parent(), None, NOW).recorded({SPACE.key})
     assert [content.stay for content in contents] == ([Stay.RENDERED] if confirms_data else [])
 
@@ -150,7 +155,9 @@ async def protected_removal(plan_ctx, verb):
 
 @pytest.mark.parametrize(("confirms_data", "reason"), [(True, Reason.CONFIRMATION_PENDING), (False, Reason.NOT_WANTED)])
 async def test_the_flag_confirm_data_deletion_blocks_the_deletion_of_data(confirms_data, reason):
-    decision = await protected_removal(replace(Scene().plan_ctx, confirms_data=confirms_data), Verb.REMOVE)
+    plan_ctx = Scene().plan_ctx
+    settings = replace(plan_ctx.settings, confirm_data_deletion=confirms_data)
+    decision = await protected_removal(replace(plan_ctx, settings=settings), Verb.REMOVE)
     assert (decision.reason, decision.writes) == (reason, not confirms_data)
 
 

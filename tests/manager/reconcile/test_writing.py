@@ -9,6 +9,7 @@ from apis.reasons import Reason
 from manager.kube.resources import QUOTAS
 from manager.reconcile.applying.writing import RecreateGuard, _resolve_rejection
 from policy.plan.decide import Decision, Verb
+from policy.settings import ControllerSettings
 from policy.ssa.ownership import observe
 from tests.support.build import ME, OWNER, item, parent, record, want
 from tests.support.pruning import ACCOUNT, CONTROLLER, MAP
@@ -52,7 +53,7 @@ async def test_a_target_that_its_guard_protects_is_not_recreated(scene):
 async def test_the_flag_confirm_data_deletion_also_protects_a_stateful_set_that_keeps_its_claims(scene):
     target = want(kind="StatefulSet", api="apps/v1", recreate=True)
     with pytest.raises(Invalid, match="needs a confirmation"):
-        await resolve(scene, target, target, confirms_data=True)
+        await resolve(scene, target, target, settings=ControllerSettings(confirm_data_deletion=True))
     assert scene.read(target)
 
 

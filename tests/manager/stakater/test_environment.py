@@ -8,6 +8,7 @@ from apis.problems import Invalid
 from apis.stakater import LEGACY, V1
 from manager.app.settings import Settings
 from manager.stakater.environment import Switches, switches
+from policy.settings import DEFAULTS
 
 
 def kinds(group: str, *names: str) -> set[object]:
@@ -89,13 +90,13 @@ def test_invalid_environment_is_refused(environment: dict[str, str], says: str) 
 def test_environment_is_applied_to_the_settings() -> None:
     found = switches({"TEMPLATEINSTANCE_CONTROLLER": "true", "SERVICE_ACCOUNT_NAME": "operator"})
     assert found is not None
-    settings = Settings(identity="me", namespace="system").switched(found)
-    assert settings.families == NATIVE | {Family.V1}
-    assert settings.kinds == found.kinds
+    settings = Settings(DEFAULTS.with_flags(namespace="system")).switched(found)
+    assert settings.controller.families == NATIVE | {Family.V1}
+    assert settings.controller.kinds == found.kinds
     assert not settings.native
     assert settings.guarded == {Family.V1}
-    assert not settings.keeps
-    assert settings.accounts.families[Family.V1] == Identity("system", "operator")
-    other = Settings(identity="me", template_account=Identity("a", "b")).switched(found)
-    assert other.accounts.families[Family.V1] == Identity("a", "b")
+    assert not settings.controller.keeps
+    assert settings.controller.accounts.families[Family.V1] == Identity("system", "operator")
+    other = Settings(DEFAULTS.with_flags(template_account=Identity("a", "b"))).switched(found)
+    assert other.controller.accounts.families[Family.V1] == Identity("a", "b")
     assert Settings(identity="me").native

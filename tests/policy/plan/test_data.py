@@ -14,6 +14,7 @@ from policy.plan.order import Plan
 from policy.removal.budget import Pruned, limit
 from policy.removal.confirm_settings import ConfirmSettings
 from policy.removal.containers import Content, Stay, containers_of, creators, is_searched, other_stay, own_stay, unrecorded_stay
+from policy.settings import ControllerSettings
 from tests.policy.test_tenancy import WORLD
 from tests.support.build import ME, OTHER, OWNER, applied, hold, item, live, parent, policy, record, stored, want
 from tests.support.evidence import after_gates
@@ -32,7 +33,7 @@ def removal(recorded):
 
 
 def rule(*groups, flag=False):
-    return ConfirmSettings(parent(spec={"resources": list(groups)}), flag)
+    return ConfirmSettings(parent(spec={"resources": list(groups)}), ControllerSettings(confirm_data_deletion=flag))
 
 
 @pytest.mark.parametrize(
@@ -64,7 +65,7 @@ def test_the_contents_and_the_confirmation_decide_a_deletion(stays, confirms, co
         (record(), rule(flag=True), False),
         (record(generated=True), rule(flag=True), True),
         (record(CLAIM), rule(flag=True), True),
-        (record(CLAIM), ConfirmSettings(permit("p"), confirms_data=True), False),
+        (record(CLAIM), ConfirmSettings(permit("p"), ControllerSettings(confirm_data_deletion=True)), False),
         (record(policy=CONFIRMING), rule(group(config_map("settings"))), True),
         (record(), rule(group(config_map("settings"), policy=CONFIRM)), True),
         (record(), rule(group(config_map("{{ x }}"), policy=CONFIRM)), True),

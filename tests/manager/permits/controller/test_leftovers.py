@@ -19,6 +19,7 @@ from manager.reconcile.planning.live import resource_of
 from policy.account import Accounts
 from policy.kube.velero import RESTORE_LABEL
 from policy.permits.schedule import standby_delay
+from policy.settings import ControllerSettings
 from tests.support.build import ME, OTHER, parent, policy, want
 from tests.support.pruning import ACCOUNT, BINDING, CONTROLLER, ENDED, LATER, MAP, TERMINATING, Scene, permit
 
@@ -235,7 +236,7 @@ async def test_a_refused_release_is_logged_once_and_does_not_advise_a_deletion(r
 
 
 async def test_the_service_account_of_the_permit_empties_a_binding_if_the_controller_may_not(replica):
-    replica.plan_ctx = replace(replica.plan_ctx, accounts=Accounts(default=Identity("platform", "another")))
+    replica.plan_ctx = replace(replica.plan_ctx, settings=ControllerSettings(Accounts(default=Identity("platform", "another"))))
     replica.cluster.forbid(f"patch {CONTROLLER}")
     replica.add_leftover(**TERMINATING)
     assert await replica.writes_after() == [("patch", ACCOUNT, ME)]

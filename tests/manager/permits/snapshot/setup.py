@@ -18,6 +18,7 @@ from manager.reconcile.planning.plan_context import PlanContext
 from manager.render.coercion import Schemas
 from manager.transport.client import Client
 from policy.account import Accounts
+from policy.settings import ControllerSettings
 from policy.tenancy import tenancy
 from tests.realserver.access import Access
 from tests.support.controller import endpoint
@@ -39,7 +40,7 @@ class Bench:
     async def prepare(self, template: Manifest, permit: Manifest, accounts: Accounts = ACCOUNTS) -> Prepared:
         """Prepare a snapshot at NOW, with the current namespaces."""
         await self.look()
-        return await prepare(self.cluster, replace(self.plan_ctx, accounts=accounts), template, permit, NOW)
+        return await prepare(self.cluster, replace(self.plan_ctx, settings=ControllerSettings(accounts)), template, permit, NOW)
 
     async def look(self) -> None:
         """Load the current namespaces."""
@@ -61,7 +62,7 @@ async def bench(access: Access) -> AsyncIterator[Bench]:
         renderer=renderer,
         schemas=Schemas(cluster.get_raw),
         tenancy=tenancy((), ()),
-        accounts=ACCOUNTS,
+        settings=ControllerSettings(ACCOUNTS),
         index=TargetIndex(),
         exists=lambda _: True,
         created_by=nobody,

@@ -24,6 +24,7 @@ from manager.render.helm.charts import ChartRef, Release
 from manager.render.pool import Renderer
 from manager.stakater.rendering import TemplateSource, render_instances
 from policy.account import Accounts
+from policy.settings import ControllerSettings
 from policy.tenancy import select, tenancy
 
 NOW = datetime(2026, 1, 31, 8, tzinfo=UTC)
@@ -128,7 +129,7 @@ class Bench:
             renderer=self.renderer,
             schemas=Schemas(no_schema),
             tenancy=tenancy((), spaces.values()),
-            accounts=Accounts(families={Family.V2: Identity("platform", "templates")}),
+            settings=ControllerSettings(Accounts(families={Family.V2: Identity("platform", "templates")})),
             index=TargetIndex(),
             exists=lambda _: True,
             created_by=nobody,

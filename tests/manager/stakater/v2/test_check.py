@@ -12,6 +12,7 @@ from manager.render.helm.archives import RepositoryUnreachable
 from manager.render.pool import Renderer
 from manager.stakater.v2.check import check_template
 from policy.account import Accounts
+from policy.settings import ControllerSettings
 from policy.stakater.v2template import TemplateVerdict
 from tests.manager.stakater.v2.rendered import NOW, Bench, Recorder, helm, secret, template
 
@@ -169,7 +170,7 @@ async def test_credentials_are_read_as_the_service_account_of_the_api_group(benc
     given = template(None, helm=helm(repository=AUTH))
     assert (await check_template(used.plan_ctx(), given, NOW)).source == ""
     assert recorder.checked[0].password == "p"
-    nobody = replace(used.plan_ctx(), accounts=Accounts())
+    nobody = replace(used.plan_ctx(), settings=ControllerSettings(Accounts()))
     assert "--template-v2-service-account NAMESPACE/NAME" in ((await check_template(nobody, given, NOW)).source or "")
 
 

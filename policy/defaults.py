@@ -1,0 +1,7 @@
+"""The defaults of the controller's flags that `--help` shows. This module imports nothing, so that `--help` stays fast."""
+
+ACCOUNT_GRACE = 60.0
+MAX_TENANT_TARGETS = 50_000
+TEMPLATE_STEPS = 200_000_000
+WIDTH = 24  # more concurrent requests do not make a kube-apiserver faster
+WORKERS = 4

@@ -1,0 +1,102 @@
+"""The controller's settings. One object carries them from the flags to the code that reads them."""
+
+from collections.abc import Mapping
+from dataclasses import field, fields, replace
+from typing import Any
+
+from apis.intent import Family, Identity
+from apis.kind import EVERY, NATIVE, Kind
+from apis.values import value_class
+from policy.account import Accounts, by_family
+from policy.chart_addresses import Network
+from policy.defaults import ACCOUNT_GRACE, MAX_TENANT_TARGETS, TEMPLATE_STEPS, WIDTH, WORKERS
+from policy.platforms import NO_PRESET, Preset
+from policy.tenancy import TenantSource
+
+
+@value_class
+class ControllerSettings:
+    """The settings of a controller, or of a command that predicts one. A field has the name of its flag's parameter."""
+
+    accounts: Accounts = field(default_factory=Accounts)  # from the flags in `_ACCOUNT_FLAGS`
+    workers: int = WORKERS  # concurrent reconciles for each API group
+    width: int = WIDTH  # concurrent requests for the targets of one parent
+    waits: int = 64  # the maximum number of watches on unmanaged objects that a target waits for
+    streams: int = 200  # the maximum number of watches on single sources; the watches of whole kinds have no limit
+    patience: float = 1.0  # seconds that an unwanted target waits for another parent to adopt it
+    families: frozenset[Family] = NATIVE
+    kinds: frozenset[Kind] | None = None  # reconcile only these kinds; None means all
+    keeps: bool = True  # whether this process also reconciles Templates and Tenants
+    account_grace: float = ACCOUNT_GRACE  # seconds that a deleted parent waits for a missing ServiceAccount
+    tenants: TenantSource = TenantSource.COPYHOLD
+    confirm_data_deletion: bool = False
+    max_tenant_targets: int = MAX_TENANT_TARGETS
+    memory_limit: int | None = None  # the container's, in bytes
+    platform: Preset = NO_PRESET
+    permit_keep_for: str | None = ""  # for a permit template without `keepFor`; None if a command does not know it
+    helm: tuple[str, ...] = ()
+    chart_addresses: tuple[Network, ...] = ()
+    allow_chart_digest_mismatch: bool = False
+    max_template_steps: int = TEMPLATE_STEPS
+    explicit: frozenset[str] = field(default=frozenset(), compare=False)  # the flags that `with_flags` has set
+
+    @property
+    def namespace(self) -> str:
+        """The controller's namespace."""
+        return self.accounts.manager_namespace
+
+    @property
+    def default_account(self) -> Identity | None:
+        """The ServiceAccount of the cluster-scoped parents that name none."""
+        return self.accounts.default
+
+    @property
+    def allowed_accounts(self) -> tuple[Identity, ...]:
+        """The ServiceAccounts that may be used although their namespace is guarded."""
+        return tuple(sorted(self.accounts.allowed, key=str))
+
+    @property
+    def template_account(self) -> Identity | None:
+        """The ServiceAccount of v1 and legacy instances."""
+        return self.accounts.families.get(Family.V1) or self.accounts.families.get(Family.LEGACY)
+
+    @property
+    def template_v2_account(self) -> Identity | None:
+        """The ServiceAccount of v2 instances."""
+        return self.accounts.families.get(Family.V2)
+
+    def with_flags(self, **flags: Any) -> "ControllerSettings":
+        """These settings with the values of some flags. None means that a flag is not set."""
+        given = {name: value for name, value in flags.items() if value is not None}
+        plain = {name: value for name, value in given.items() if name not in _ACCOUNT_FLAGS}
+        accounts = Accounts(
+            given.get("default_account", self.default_account),
+            given.get("namespace", self.namespace),
+            frozenset(given.get("allowed_accounts", self.accounts.allowed)),
+            {**self.accounts.families, **by_family(given.get("template_account"), given.get("template_v2_account"))},
+        )
+        return replace(self, accounts=accounts, explicit=self.explicit.union(given), **plain)
+
+    def with_defaults(self, **flags: Any) -> "ControllerSettings":
+        """Like `with_flags`, for values that replace no explicit flag, and that a later call may replace."""
+        unset = {name: value for name, value in flags.items() if name not in self.explicit}
+        return replace(self.with_flags(**unset), explicit=self.explicit)
+
+    def with_example(self, accounts: Mapping[Family, Identity], tenants: TenantSource) -> "ControllerSettings":
+        """These settings with the ServiceAccounts and the source of Tenants of an example folder. The flags take precedence."""
+        merged = replace(self.accounts, families={**accounts, **self.accounts.families})
+        return replace(self, accounts=merged).with_defaults(tenants=tenants)
+
+
+_ACCOUNT_FLAGS = frozenset({"namespace", "default_account", "allowed_accounts", "template_account", "template_v2_account"})
+
+FLAGS = _ACCOUNT_FLAGS | {each.name for each in fields(ControllerSettings)} - {"accounts", "explicit"}
+"""The names that `with_flags` accepts."""
+
+DEFAULTS = ControllerSettings()
+"""The settings of a controller without flags."""
+
+
+def assumed_settings() -> ControllerSettings:
+    """What a command assumes until it has read the controller's settings."""
+    return ControllerSettings(families=EVERY, permit_keep_for=None)
