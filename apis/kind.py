@@ -1,15 +1,14 @@
-"""Kind, Parent, and the registry of kinds. A module in a sub-package of `apis` registers a kind by defining `KIND`."""
+"""Kind, Parent, and the registry of kinds. A module in `apis.copyhold` registers a kind by defining `KIND`."""
 
 import importlib
 import pkgutil
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import field, replace
 from functools import cache
 from typing import Any
 
 from pydantic import ValidationError
 
-import apis
 from apis.intent import Family, Intent
 from apis.invalid import explain
 from apis.meta import FINALIZER, GROUP, Manifest, Model, Ref
@@ -241,15 +240,6 @@ class Parent:
         return self.kind.lower(self.kind.parse(self.object), self.object)
 
 
-def _modules() -> Iterator[Any]:
-    """Every module in a sub-package of `apis`."""
-    for folder in pkgutil.iter_modules(apis.__path__, "apis."):
-        if folder.ispkg:
-            package = importlib.import_module(folder.name)
-            for module in pkgutil.iter_modules(package.__path__, f"{folder.name}."):
-                yield importlib.import_module(module.name)
-
-
 NATIVE = frozenset({Family.NATIVE})
 """The API group that is always enabled."""
 
@@ -259,7 +249,10 @@ EVERY = frozenset(Family)
 
 @cache
 def _registered() -> tuple[Kind, ...]:
-    found = (module.KIND for module in _modules() if hasattr(module, "KIND"))
+    from apis import copyhold, optional_kinds  # they import this module
+
+    modules = (importlib.import_module(each.name) for each in pkgutil.iter_modules(copyhold.__path__, "apis.copyhold."))
+    found = [*(module.KIND for module in modules if hasattr(module, "KIND")), *optional_kinds.KINDS]
     return tuple(sorted(found, key=lambda kind: (kind.group, kind.plural)))
 
 

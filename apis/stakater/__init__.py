@@ -1,9 +1,5 @@
-"""The APIs of Stakater's Template Operator: v1, its legacy API group, and v2. Each kind has its own module."""
+"""The models of Stakater's Template Operator: v1, its legacy API group, and v2. `apis.optional_kinds` declares their kinds."""
 
-V1 = "templates.stakater.com"
-LEGACY = "tenantoperator.stakater.com"
-V2 = "templates.v2.stakater.com"
+from apis.optional_kinds import LEGACY, V1, V2, V2_VERSION, VERSION
 
-VERSION = "v1alpha1"
-"""The API version of the V1 and LEGACY groups."""
-V2_VERSION = "v2alpha1"
+__all__ = ["LEGACY", "V1", "V2", "V2_VERSION", "VERSION"]

@@ -1,11 +1,11 @@
 """ClusterTemplateInstance: a Template rendered into every namespace that a selector matches."""
 
 from apis.intent import Family, Intent, Scope, ScopeKind
-from apis.kind import Kind
 from apis.meta import Manifest
+from apis.optional_kinds import V1_CLUSTER_INSTANCE
 from apis.selector import Requirement, Selector
-from apis.stakater import V1, VERSION
-from apis.stakater.instance import KIN, InstanceSpec, template_of
+from apis.stakater import V1
+from apis.stakater.instance import InstanceSpec
 from apis.stakater.labels import LabelSelector
 from apis.stakater.published import Published
 from apis.stakater.status import ClusterInstanceStatus
@@ -46,17 +46,4 @@ def lower(instance: ClusterTemplateInstance, manifest: Manifest) -> Intent:
     return instance.lower(manifest, V1, Family.V1)
 
 
-KIND = Kind(
-    group=V1,
-    version=VERSION,
-    kind="ClusterTemplateInstance",
-    plural="clustertemplateinstances",
-    singular="clustertemplateinstance",
-    namespaced=False,
-    kin=KIN,
-    family=Family.V1,
-    prune_budget=False,
-    model=ClusterTemplateInstance,
-    lower=lower,
-    template=template_of(V1),
-)
+KIND = V1_CLUSTER_INSTANCE

@@ -1,30 +1,15 @@
 """The spec fields that v1 and legacy instances share, and their conversion to an Intent."""
 
-from collections.abc import Callable
-
 from apis.intent import Creation, Family, Group, Instance, Intent, Policy, Scope
 from apis.intent import ParameterValue as Given
-from apis.meta import Manifest, Ref, text_at
+from apis.meta import Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.stakater import VERSION
 from apis.stakater.published import Published, Switch
 
-KIN = "template"
-"""An instance of either API group may share a target that another instance created."""
-
 POLICY = Policy(creation=Creation.MERGE, protect=False, force=True)
 """Existing objects are adopted, and conflicting fields are taken over."""
-
-
-def template_of(group: str) -> Callable[[Manifest], Ref | None]:
-    """Return a function that maps an instance to its Template in this API group, or to None if it names no Template."""
-
-    def read(manifest: Manifest) -> Ref | None:
-        name = text_at(manifest, "spec", "template")
-        return _template(group, name) if name else None
-
-    return read
 
 
 def _template(group: str, name: str) -> Ref:

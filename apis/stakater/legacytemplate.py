@@ -1,8 +1,5 @@
 """Template in the legacy API group. It has the same fields as the v1 Template."""
 
-from dataclasses import replace
+from apis.optional_kinds import LEGACY_TEMPLATE
 
-from apis.intent import Family
-from apis.stakater import LEGACY, template
-
-KIND = replace(template.KIND, group=LEGACY, family=Family.LEGACY, finalizer=f"{LEGACY}/template")
+KIND = LEGACY_TEMPLATE

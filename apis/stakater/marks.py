@@ -1,9 +1,9 @@
 """The finalizer, labels and annotations that v2 targets have in addition to Copyhold's usual ones."""
 
 from apis.meta import GROUP
-from apis.stakater import V2
+from apis.optional_kinds import V2, V2_INSTANCE
 
-OUTPUT_FINALIZER = f"{V2}/template-instance-resource"
+OUTPUT_FINALIZER = V2_INSTANCE.target_finalizer
 """Set on every v2 target until its instance releases it. The name is from Template Operator's documentation."""
 
 INSTANCE_UID = f"{V2}/instance-uid"

@@ -1,8 +1,6 @@
 """The v1 Template: parameterized manifests, a Helm chart, a Go template or copies. It has no effect until an instance uses it."""
 
-from apis.intent import Family
-from apis.kind import Kind
-from apis.stakater import V1, VERSION
+from apis.optional_kinds import V1_TEMPLATE
 from apis.stakater.published import Embedded, Published, Switch
 
 
@@ -126,14 +124,4 @@ class Template(Published):
     """Always empty."""
 
 
-KIND = Kind(
-    group=V1,
-    version=VERSION,
-    kind="Template",
-    plural="templates",
-    singular="template",
-    namespaced=False,
-    family=Family.V1,
-    finalizer=f"{V1}/template",
-    model=Template,
-)
+KIND = V1_TEMPLATE

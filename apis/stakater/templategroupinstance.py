@@ -1,11 +1,10 @@
 """TemplateGroupInstance: the name of ClusterTemplateInstance in the legacy API group."""
 
 from apis.intent import Family, Intent
-from apis.kind import Kind
 from apis.meta import Manifest
-from apis.stakater import LEGACY, VERSION
+from apis.optional_kinds import LEGACY_GROUP_INSTANCE
+from apis.stakater import LEGACY
 from apis.stakater.clustertemplateinstance import ClusterTemplateInstance
-from apis.stakater.instance import KIN, template_of
 
 
 def lower(instance: ClusterTemplateInstance, manifest: Manifest) -> Intent:
@@ -13,17 +12,4 @@ def lower(instance: ClusterTemplateInstance, manifest: Manifest) -> Intent:
     return instance.lower(manifest, LEGACY, Family.LEGACY)
 
 
-KIND = Kind(
-    group=LEGACY,
-    version=VERSION,
-    kind="TemplateGroupInstance",
-    plural="templategroupinstances",
-    singular="templategroupinstance",
-    namespaced=False,
-    kin=KIN,
-    family=Family.LEGACY,
-    prune_budget=False,
-    model=ClusterTemplateInstance,
-    lower=lower,
-    template=template_of(LEGACY),
-)
+KIND = LEGACY_GROUP_INSTANCE

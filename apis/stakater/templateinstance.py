@@ -1,10 +1,10 @@
 """The v1 TemplateInstance: renders a Template into the instance's namespace."""
 
 from apis.intent import Family, Intent, Scope, ScopeKind
-from apis.kind import Kind
 from apis.meta import Manifest
-from apis.stakater import V1, VERSION
-from apis.stakater.instance import KIN, InstanceSpec, template_of
+from apis.optional_kinds import V1_INSTANCE
+from apis.stakater import V1
+from apis.stakater.instance import InstanceSpec
 from apis.stakater.published import Published
 from apis.stakater.status import InstanceStatus
 
@@ -36,18 +36,4 @@ def lower(instance: TemplateInstance, manifest: Manifest) -> Intent:
     return instance.lower(manifest, V1, Family.V1)
 
 
-KIND = Kind(
-    group=V1,
-    version=VERSION,
-    kind="TemplateInstance",
-    plural="templateinstances",
-    singular="templateinstance",
-    namespaced=True,
-    kin=KIN,
-    family=Family.V1,
-    prune_budget=False,
-    finalizer=f"{V1}/ti",
-    model=TemplateInstance,
-    lower=lower,
-    template=template_of(V1),
-)
+KIND = V1_INSTANCE

@@ -6,10 +6,8 @@ from typing import Annotated, ClassVar
 from pydantic import Field
 
 from apis.copyhold.status import Conditions
-from apis.intent import Family
-from apis.kind import Column, Kind
+from apis.optional_kinds import V2_TEMPLATE
 from apis.rule import Rule
-from apis.stakater import V2, V2_VERSION
 from apis.stakater.labels import LabelSelector
 from apis.stakater.published import BY_NAME, Published, Switch, Text
 from apis.stakater.v2outputs import Output
@@ -219,15 +217,4 @@ class Template(Published):
     """The observed state of the Template."""
 
 
-KIND = Kind(
-    group=V2,
-    version=V2_VERSION,
-    kind="Template",
-    plural="templates",
-    singular="template",
-    namespaced=True,
-    family=Family.V2,
-    finalizer=f"{V2}/finalizer",
-    model=Template,
-    columns=(Column("Phase", ".status.phase"),),
-)
+KIND = V2_TEMPLATE

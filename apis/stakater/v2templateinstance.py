@@ -6,19 +6,14 @@ from pydantic import ConfigDict, Field
 
 from apis.intent import Creation, Family, Group, Instance, Intent, Policy, Scope, ScopeKind
 from apis.intent import ParameterValue as Given
-from apis.kind import Column, Kind
 from apis.meta import Manifest, Ref, text_at
+from apis.optional_kinds import V2_INSTANCE
 from apis.rule import Rule
 from apis.stakater import V2, V2_VERSION
-from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.stakater.published import Published, Text
 from apis.stakater.v2source import ValueFrom
 from apis.stakater.v2status import InstanceStatus
 from apis.stakater.value import Scalar, text
-
-KIN = "template-v2"
-FIELD_MANAGER = "template-operator"
-"""All instances share this field manager."""
 
 POLICY = Policy(creation=Creation.MERGE, protect=False, force=True)
 """Existing objects and conflicting fields are taken over."""
@@ -120,21 +115,4 @@ def lower(instance: TemplateInstance, manifest: Manifest) -> Intent:
     return Intent(groups=(Group(name="", policy=POLICY, instance=given),), scope=scope, family=Family.V2)
 
 
-KIND = Kind(
-    group=V2,
-    version=V2_VERSION,
-    kind="TemplateInstance",
-    plural="templateinstances",
-    singular="templateinstance",
-    namespaced=True,
-    kin=KIN,
-    family=Family.V2,
-    prune_budget=False,
-    target_finalizer=OUTPUT_FINALIZER,
-    finalizer=f"{V2}/template-instance",
-    field_manager=FIELD_MANAGER,
-    model=TemplateInstance,
-    lower=lower,
-    template=template_of,
-    columns=(Column("Phase", ".status.phase"),),
-)
+KIND = V2_INSTANCE

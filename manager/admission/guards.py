@@ -23,7 +23,7 @@ from apis.copyhold.tenant import KIND as TENANT
 from apis.intent import Family
 from apis.kind import EVERY, kinds, parents
 from apis.meta import GROUP, TENANT_LABEL
-from apis.stakater import V2
+from apis.optional_kinds import V2
 from manager.admission.match_conditions import REFUSED
 from manager.admission.policies import MAY_WRITE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 from policy.plan.deletion import ORPHANING

@@ -8,14 +8,13 @@ from dataclasses import replace
 
 import structlog
 
-from apis.intent import Family
 from apis.kind import Parent
 from apis.meta import Manifest, Ref
 from apis.reasons import Reason
+from manager.app.optional_groups import GroupMetrics
 from manager.common.progress import advanced
 from manager.reconcile.context import Observer
 from manager.reconcile.state import ParentState
-from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.events import EventType, Notice, Recorder
 from manager.telemetry.metrics import Metrics, Share, kind_word
 from policy.kube.conditions import ready_of
@@ -25,7 +24,7 @@ from policy.rollout.progress import Phase, Progress
 log = structlog.get_logger("copyhold")
 
 
-def build_observer(recorder: Recorder, metrics: Metrics, templates: TemplateMetrics) -> Observer:
+def build_observer(recorder: Recorder, metrics: Metrics, templates: GroupMetrics | None) -> Observer:
     """An observer that writes the log, the Events and the metrics."""
 
     def event(parent: Parent, type_: str, reason: Reason, note: str) -> None:
@@ -39,14 +38,14 @@ def build_observer(recorder: Recorder, metrics: Metrics, templates: TemplateMetr
         succeeded_at = time.time() if _readiness(state) == "True" else None
         metrics.reconciled(kind_word(state.parent.ref), result, seconds, succeeded_at=succeeded_at)
         metrics.parent(state.parent.ref, _share(state))
-        if state.parent.kind.family is not Family.NATIVE:
+        if templates is not None:
             templates.passed(state, seconds)
 
     def conflict(parent: Parent) -> None:
         metrics.conflict(kind_word(parent.ref))
 
     def dropped(parent: Parent) -> None:
-        if parent.kind.family is not Family.NATIVE:
+        if templates is not None:
             templates.dropped(parent)
         with contextlib.suppress(KeyError):  # it was never reconciled
             metrics.forget(parent.ref)
@@ -64,7 +63,7 @@ def build_observer(recorder: Recorder, metrics: Metrics, templates: TemplateMetr
         passed,
         dropped,
         template,
-        templates.kept,
+        Observer().kept if templates is None else templates.kept,
         conflict,
         metrics.watch_restarted,
         usage=lambda parent: metrics.usage.of(parent.ref),

@@ -5,7 +5,6 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import field
 from datetime import datetime
-from functools import partial
 from time import monotonic
 
 from apis.copyhold.resourcepermit import KIND, TemplateKind
@@ -17,6 +16,7 @@ from apis.reasons import Reason
 from apis.values import value_class
 from manager.admission.serve import Serving, serve
 from manager.admission.webhooks import EVERYWHERE, Url, WebhookScope, WebhookSelection
+from manager.app.optional_groups import optional_groups
 from manager.kube.dynamic import DynamicClient
 from manager.kube.interfaces import Cluster
 from manager.permits.controller.context import PermitObserver, Permits
@@ -24,10 +24,9 @@ from manager.permits.signing.keys import NAME as KEYS
 from manager.permits.signing.keys import Keyring
 from manager.permits.webhook.handlers import handlers, template_reader
 from manager.render.pool import Renderer
-from manager.stakater.admission.handlers import handlers as template_handlers
-from manager.stakater.admission.hooks import configurations
 from policy.account import Accounts
 from policy.platforms import NO_PRESET, Preset
+from policy.settings import ControllerSettings
 
 LOOPBACK = Serving(Url("127.0.0.1", 0), ("127.0.0.1", 0))
 """A free loopback port, for an API server on the same host."""
@@ -84,11 +83,9 @@ async def serve_webhook(
     """
     keyring = Keyring(cluster, webhook.namespace, now)
     await keyring.refresh()
-    paths = {
-        **handlers(cluster, renderer, keyring.sign, now, platform=platform),
-        **template_handlers(cluster, families, accounts),
-    }
-    asked = WebhookSelection(more=partial(configurations, families))
+    optional = optional_groups(ControllerSettings(accounts, families=families))
+    paths = {**handlers(cluster, renderer, keyring.sign, now, platform=platform), **optional.handlers(cluster)}
+    asked = WebhookSelection(more=optional.configurations)
     async with serve(
         cluster, webhook.serving, paths, namespace=webhook.namespace, holds=lambda: True, reach=webhook.reach, asked=asked
     ):

@@ -5,6 +5,7 @@ import asyncio
 import structlog
 
 from apis.problems import Problem
+from manager.app.optional_groups import Sweep
 from manager.controller.cache import Cache
 from manager.controller.gc import sweep
 from manager.election.elector import Elector
@@ -13,7 +14,6 @@ from manager.permits.controller.context import Permits
 from manager.permits.signing.keys import Keyring
 from manager.permits.snapshot import secrets
 from manager.reconcile.planning.index import TargetIndex
-from manager.stakater.generated.store import sweep_renderings
 
 log = structlog.get_logger("copyhold")
 
@@ -28,11 +28,16 @@ KEYS_PERIOD = 3600.0
 
 
 async def sweeping(
-    cluster: Cluster, index: TargetIndex, cache: Cache, elector: Elector, permits: Permits | None, renderings: str = ""
+    cluster: Cluster,
+    index: TargetIndex,
+    cache: Cache,
+    elector: Elector,
+    permits: Permits | None,
+    sweep_optional: Sweep | None = None,
 ) -> None:
     """Clean up after deleted parents, until cancelled. Only one replica does this.
 
-    `renderings` is the namespace of the stored renderings, if Template instances are served.
+    `sweep_optional` deletes what the optional API groups have stored.
     """
     while True:
         await asyncio.sleep(SWEEP_PERIOD)
@@ -43,8 +48,8 @@ async def sweeping(
                 cleared = await sweep(cluster, index, cache.living)
                 if permits is not None:
                     cleared += await secrets.sweep(cluster, permits.namespace, cache.living)
-                if renderings:
-                    cleared += await sweep_renderings(cluster, renderings, cache.living)
+                if sweep_optional is not None:
+                    cleared += await sweep_optional(cache.living)
         except Problem as problem:
             log.warning("sweep not finished", reason=str(problem.reason), message=str(problem))
             continue

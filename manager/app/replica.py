@@ -31,6 +31,7 @@ from manager.app import memory, preflight
 from manager.app.contact import Contact
 from manager.app.instrumentation import build_observer, request_observer
 from manager.app.leases import Leases
+from manager.app.optional_groups import optional_groups
 from manager.app.platform_hint import log_platform
 from manager.app.probes import Probes, serve_probes
 from manager.app.publisher import Publisher, settings_of
@@ -59,11 +60,6 @@ from manager.render.helm.charts import Charts
 from manager.render.helm.pull.job import PullLimits
 from manager.render.pool import Renderer
 from manager.render.wire import WorkerLimits
-from manager.stakater import coexistence
-from manager.stakater.admission.handlers import handlers as template_handlers
-from manager.stakater.admission.hooks import configurations, name_of
-from manager.stakater.library import library
-from manager.stakater.metrics import TemplateMetrics
 from manager.telemetry.events import Recorder
 from manager.telemetry.metrics import Metrics
 from manager.transport.client import URGENT
@@ -154,6 +150,7 @@ async def replica(
             has_spare=memory.fits_spare_worker(budget),
         )
         stack.push_async_callback(renderer.close)
+        optional = optional_groups(settings.controller)
         startup = Startup(restored=probes.restores > 0)
         permits = _permits(cluster, settings, clock, recorder, metrics)
         charts = _charts(settings, endpoint, stack, budget)
@@ -163,9 +160,7 @@ async def replica(
         standing = await startup.step("checking the Kubernetes version", lambda: _fallback_policies(cluster, settings))
         await startup.step("checking the permissions", lambda: preflight.check(cluster))
         if not settings.take_over:
-            await startup.step(
-                "looking for Template Operator", lambda: coexistence.check(cluster, settings.controller.families, clock)
-            )
+            await startup.step("looking for Template Operator", lambda: optional.check_unserved(cluster, clock))
         await startup.step("writing the admission policies", lambda: _sync_policies(cluster, settings, NoElection()))
         served = (
             await startup.step("reading the signing keys", lambda: _enable_permits(permits, settings))
@@ -178,21 +173,15 @@ async def replica(
             Schemas(cluster.get_raw),
             replace(settings.controller, memory_limit=memory.container_limit()),
             elector=electing.holder,
-            observer=build_observer(recorder, metrics, TemplateMetrics(metrics.registry, settings.controller.families)),
+            observer=build_observer(recorder, metrics, optional.metrics(metrics.registry)),
             keep_policies=None if standing else lambda: _sync_policies(cluster, settings, electing.holder),
             now=clock,
             permits=served,
             charts=charts,
         )
-        unregistered = library(controller.scheduler.plan_context()).unregistered
-        if settings.admission is None:
-            unregistered.add(name_of(Family.V2))
-        else:
-            asked = dict(
-                template_handlers(
-                    cluster, settings.controller.families, settings.controller.accounts, settings.admission_missing_template
-                )
-            )
+        unregistered = optional.unregistered(controller.scheduler.plan_context(), serves_webhooks=settings.admission is not None)
+        if settings.admission is not None:
+            asked = dict(optional.handlers(cluster, settings.admission_missing_template))
             if settings.native:
                 asked |= handlers(
                     cluster,
@@ -217,9 +206,7 @@ async def replica(
                 reach=WebhookScope(installed=installed),
                 owned=True,
                 status=webhook,
-                asked=WebhookSelection(
-                    settings.native, standing if settings.native else (), partial(configurations, settings.controller.families)
-                ),
+                asked=WebhookSelection(settings.native, standing if settings.native else (), optional.configurations),
             )
             await startup.step("registering the webhooks", lambda: stack.enter_async_context(serving()))
         draining = await stack.enter_async_context(contextlib.AsyncExitStack())

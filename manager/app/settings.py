@@ -7,7 +7,7 @@ from apis.intent import Family, Identity
 from apis.kind import NATIVE
 from apis.values import value_class
 from manager.admission.serve import Serving, serving
-from manager.stakater.environment import Switches
+from manager.app.environment import Switches
 from policy.election.leases import Terms
 from policy.settings import ControllerSettings
 

@@ -7,18 +7,16 @@ from functools import partial
 from typing import Any
 
 from apis.copyhold.resourcepermit import KIND as PERMIT
-from apis.intent import Family
 from apis.kind import Kind, parents
+from manager.app.optional_groups import optional_groups
 from manager.app.periodic import keeping_keys, sweeping
 from manager.controller.cache import Cache
-from manager.controller.cache_sync import catch_up
 from manager.controller.controller import Controller, Extensions
 from manager.controller.generated_roles import GeneratedRoleLoop
 from manager.controller.status_loop import StatusLoop
 from manager.controller.tenant_status import TenantStatusLoop
 from manager.controller.triggers import Listeners
 from manager.election.elector import Elector, NoElection, ShardedElection
-from manager.kube.capabilities import CapabilityReader
 from manager.kube.interfaces import Cluster
 from manager.permits.controller.context import Permits
 from manager.permits.controller.leftovers import LeftoverLoop
@@ -32,10 +30,6 @@ from manager.reconcile.reconciler import ResourceReconciler
 from manager.render.coercion import Schemas
 from manager.render.helm.charts import Charts
 from manager.render.pool import Renderer
-from manager.stakater.families import DROP_IN, LOOPS, InstanceReconciler, StatusLoops
-from manager.stakater.generated.store import RenderingStore
-from manager.stakater.rendering import TemplateSource
-from manager.stakater.v1.hooks import HOOKS
 from policy.settings import ControllerSettings
 from policy.tenancy import TenantSource
 
@@ -57,32 +51,24 @@ class WiredController(Controller):
         permits: Permits | None = None,
         charts: Charts | None = None,
     ) -> None:
-        self.permits = permits
+        self.permits, self.charts = permits, charts
         cache = Cache(tenant_source=settings.tenants, reserved_patterns=settings.platform.reserved_namespaces)
         elector, observer = elector or NoElection(), observer or Observer()
         shared = isinstance(elector, ShardedElection)  # with any other elector, this process never takes over other parents
         common = cluster, cache, elector, now
         reconcilers: dict[Kind, Reconciler] = {kind: ResourceReconciler() for kind in parents() if not kind.traits.temporary}
-        reconcilers |= dict.fromkeys(parents(DROP_IN), InstanceReconciler())
-        renderings = RenderingStore(cluster, settings.namespace, writer=cluster)
-        swept = renderings.namespace if settings.families & DROP_IN else ""
+        optional = optional_groups(settings).controller_parts(*common, lambda: self.scheduler.plan_context(), observer, charts)
+        reconcilers |= optional.reconcilers
         tasks: list[Callable[[], Coroutine[Any, Any, None]]] = [
-            lambda: sweeping(cluster, self.index, cache, elector, permits, swept)
+            lambda: sweeping(cluster, self.index, cache, elector, permits, optional.sweep)
         ]
         self._roles = GeneratedRoleLoop(*common, lambda uid: self.queue.add(uid, {NO_UNIT}))
-        listeners = Listeners(parent_changed=self._roles.parent_changed)
-        status_loops: list[StatusLoop[Any]] = [self._roles]
+        listeners = optional.listeners | Listeners(parent_changed=self._roles.parent_changed)
+        status_loops: list[StatusLoop[Any]] = [self._roles, *optional.loops]
         if settings.keeps and settings.tenants is TenantSource.COPYHOLD:
             tenants = TenantStatusLoop(*common)
             status_loops.append(tenants)
             listeners |= {"tenant_changed": tenants.changed}
-        if settings.keeps:
-            enabled = settings.families & DROP_IN
-            loops = StatusLoops(
-                {one: LOOPS[one](*common, lambda: self.scheduler.plan_context(), observer.kept) for one in enabled}
-            )
-            status_loops += loops
-            listeners |= {"library_changed": loops.changed}
         if permits is not None:
             templates = PermitTemplateLoop(
                 *common,
@@ -103,16 +89,9 @@ class WiredController(Controller):
         for loop in status_loops:
             loop.observer = observer
             tasks.append(loop.run)
-        source = TemplateSource(
-            cache.template,
-            partial(catch_up, cluster, cache),
-            charts,
-            capabilities=CapabilityReader(cluster),
-            renderings=renderings,
-        )
-        pruners = dict.fromkeys(parents(DROP_IN - {Family.V2}), HOOKS.finalize) | {PERMIT: revoke}
+        pruners = {**optional.pruners, PERMIT: revoke}
         standby = PermitStandby(permits.keyring) if permits is not None and shared else None
-        extensions = Extensions(reconcilers, tasks, source, listeners, pruners, standby)
+        extensions = Extensions(reconcilers, tasks, optional.instances, listeners, pruners, standby)
         super().__init__(cluster, renderer, schemas, settings, extensions, cache, elector, observer, now, keep_policies)
 
     async def start(self) -> None:

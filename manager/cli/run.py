@@ -273,9 +273,9 @@ def run(
     """
     _import_structlog()
     from apis.kind import NATIVE
+    from manager.app.environment import switches
     from manager.app.replica import run as work
     from manager.app.settings import Settings
-    from manager.stakater.environment import switches
     from manager.telemetry.log import configure
     from policy.election.leases import Terms
 

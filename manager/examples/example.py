@@ -19,9 +19,9 @@ from apis.intent import Family, Identity
 from apis.invalid import explain
 from apis.kind import NATIVE, find
 from apis.meta import Key, Manifest, Ref
+from apis.optional_kinds import V2_TEMPLATE
 from apis.problems import Invalid
 from apis.reasons import Reason
-from apis.stakater import v2template
 from apis.values import value_class
 from manager.dryrun.files import parse_one, read_text
 from manager.dryrun.manifests import Found, read
@@ -118,7 +118,7 @@ class Example:
 def _is_strict(manifest: Manifest) -> bool:
     ref = Ref.of(manifest)
     sync = (manifest.get("spec") or {}).get("sync") or {}
-    return (ref.group, ref.kind) == (v2template.KIND.group, v2template.KIND.kind) and sync.get("mode") == v2template.Mode.STRICT
+    return (ref.group, ref.kind) == (V2_TEMPLATE.group, V2_TEMPLATE.kind) and sync.get("mode") == "strict"
 
 
 def accounts_of(steps: Script) -> dict[Family, Identity]:

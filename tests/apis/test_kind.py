@@ -1,12 +1,14 @@
 """The registry of kinds, and the accessors of a Parent."""
 
 import pkgutil
+from importlib import import_module
 
 import pytest
 
 import apis.copyhold
-from apis.kind import EVERY, Parent, find, kinds, parents
-from apis.meta import Manifest
+import apis.stakater
+from apis.kind import EVERY, NATIVE, Parent, find, kinds, parents
+from apis.meta import Manifest, Model
 from apis.problems import Invalid
 from tests.apis.objects import gtr, record, tenant, tr
 
@@ -26,6 +28,12 @@ def test_copyhold_kinds_are_discovered_from_their_folder() -> None:
 def test_each_kind_is_declared_in_a_file_with_its_name() -> None:
     files = {module.name for module in pkgutil.iter_modules(apis.copyhold.__path__)}
     assert {kind.singular for kind in kinds() if kind.group == "copyhold.dev"} <= files
+
+
+def test_each_optional_kind_is_that_of_the_module_with_its_model() -> None:
+    modules = [import_module(each.name) for each in pkgutil.iter_modules(apis.stakater.__path__, "apis.stakater.")]
+    assert {module.KIND for module in modules if hasattr(module, "KIND")} == set(kinds(EVERY - NATIVE))
+    assert all(issubclass(kind.model, Model) for kind in kinds(EVERY))
 
 
 def test_parents_are_the_kinds_with_an_intent() -> None:

@@ -9,8 +9,8 @@ import yaml
 from apis.kind import EVERY, NATIVE, kinds
 from apis.meta import Manifest
 from apis.reasons import Reason
+from manager.app.environment import ALL, CONTROLLERS, OLD, WEBHOOKS
 from manager.cli.commands import main
-from manager.stakater.environment import ALL, CONTROLLERS, OLD, WEBHOOKS
 from manager.stakater.v2.documents import MOST
 from policy.stakater.v1status import SINGLE_LIMIT, SPELLED_LIMIT, WHOLE_LIMIT
 from policy.stakater.v2status import STAGE_OF, Stage

@@ -6,8 +6,8 @@ from apis.intent import Family, Identity
 from apis.kind import NATIVE, find
 from apis.problems import Invalid
 from apis.stakater import LEGACY, V1
+from manager.app.environment import Switches, switches
 from manager.app.settings import Settings
-from manager.stakater.environment import Switches, switches
 from policy.settings import DEFAULTS
 
 
