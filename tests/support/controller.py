@@ -287,5 +287,5 @@ def endpoint(access: Access) -> Endpoint:
 
 
 def options(default: Identity | None = None, **other: Any) -> ControllerSettings:
-    """Options with a default ServiceAccount for cluster-scoped parents."""
+    """Settings with a default ServiceAccount for cluster-scoped parents."""
     return replace(ControllerSettings(accounts=Accounts(default=default)), **other)

@@ -106,7 +106,7 @@ async def _told(told: Scenario, opened: AbstractAsyncContextManager[Restarter], 
 
 
 def options(stage: TemplateStage) -> ControllerSettings:
-    """Options for all API groups, each with the stage's ServiceAccount."""
+    """Settings for all API groups, each with the stage's ServiceAccount."""
     accounts = Accounts(default=stage.account, families=dict.fromkeys(DROP_IN, stage.account))
     return ControllerSettings(accounts=accounts, patience=0.0, families=EVERY)
 
