@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import itertools
 import ssl
 from collections.abc import AsyncIterator, Callable
 from typing import Any
@@ -16,7 +17,7 @@ from apis.problems import Blocked, Conflict, Expired, Forbidden, Gone, Invalid, 
 from apis.reasons import Reason
 from manager.kube.client import RESTARTS, ApiCluster
 from manager.kube.interfaces import Actor, Event, Listing, Resource
-from manager.kube.watch import WatchState, follow
+from manager.kube.watch import SHORT, WatchState, follow
 from manager.kube.watch_view import Replace
 from manager.transport.client import Client
 from manager.transport.endpoint import Bearer, Endpoint, Response
@@ -625,6 +626,7 @@ async def test_silent_watch_is_replaced_without_losing_events(server: Access, na
                 got.put_nowait,
                 lambda state, problem: states.append(state),
                 namespace=namespace,
+                clock=itertools.count(step=SHORT).__next__,  # the watch is established, although `silence` is only `SHORT`
                 jitter=lambda: 0.0,
             )
         )
