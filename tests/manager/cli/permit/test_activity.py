@@ -2,7 +2,6 @@
 
 import gzip
 import json
-import tracemalloc
 from pathlib import Path
 from typing import Any
 
@@ -11,9 +10,8 @@ from click.testing import CliRunner, Result
 
 from apis.meta import Manifest
 from manager.cli.commands import main
-from manager.permit_client.activity import access_of, collect
-from manager.permit_client.audit_log import AuditLog
 from policy.permits.audit_event import CREDENTIAL, ISSUED_CREDENTIAL, REASON
+from tests.support.peak_memory import peak_bytes
 from tests.support.permits import role_binding
 
 
@@ -179,10 +177,13 @@ def test_bad_input_is_refused(status: Manifest, words: tuple[str, ...], code: in
 @pytest.mark.e2e
 def test_requests_are_not_kept_in_memory() -> None:
     size = Path("log").write_bytes(lines(*(event(auditID=f"{each:04000}", issues=f"JTI={each}") for each in range(1000))))
-    tracemalloc.start()
-    try:
-        with collect([access_of(exported())], AuditLog(["log"]).read()) as (activity,):
+    setup = f"""
+        from manager.permit_client.activity import access_of, collect
+        from manager.permit_client.audit_log import AuditLog
+        granted = access_of({exported()!r})
+    """
+    measured = """
+        with collect([granted], AuditLog(["log"]).read()) as (activity,):
             assert sum(1 for _ in activity.requests()) == 1000
-        assert tracemalloc.get_traced_memory()[1] < size / 4
-    finally:
-        tracemalloc.stop()
+    """
+    assert peak_bytes(setup, measured) < size / 4

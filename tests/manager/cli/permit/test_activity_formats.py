@@ -4,7 +4,6 @@ import csv
 import gzip
 import io
 import json
-import tracemalloc
 from collections.abc import Callable
 from pathlib import Path
 
@@ -16,6 +15,7 @@ from apis.problems import Invalid
 from manager.permit_client.audit_log import AuditLog
 from policy.permits.audit_event import REASON
 from tests.manager.cli.permit.test_activity import at, event, exported, lines, listed, report
+from tests.support.peak_memory import peak_bytes
 
 SECRET = {"resource": "secrets", "namespace": "shop", "name": "café"}
 REFUSED: Manifest = {"responseStatus": {"code": 403}, "annotations": {}}
@@ -159,12 +159,8 @@ def test_an_entry_that_is_no_event_is_counted(entry: bytes) -> None:
 @pytest.mark.parametrize("form", ["aws-json", "firehose", "azure-diagnostics", "azure-csv"])
 def test_a_large_export_is_not_kept_in_memory(form: str) -> None:
     size = Path("log").write_bytes(FORMS[form]([event(auditID="x" * 8000)] * 500).encode())
-    tracemalloc.start()
-    try:
-        assert sum(1 for _ in AuditLog(["log"]).read()) == 500
-        assert tracemalloc.get_traced_memory()[1] < size / 4
-    finally:
-        tracemalloc.stop()
+    setup = "from manager.permit_client.audit_log import AuditLog"
+    assert peak_bytes(setup, "assert sum(1 for _ in AuditLog(['log']).read()) == 500") < size / 4
 
 
 def test_a_folder_is_read_with_its_subfolders() -> None:
