@@ -8,16 +8,20 @@ from typing import Any, TypeVar, dataclass_transform
 
 T = TypeVar("T")
 
+FROZEN = False
+"""Whether the classes that are declared from now on refuse an assignment at run time. The tests set it."""
+
 
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
 def value_class(cls: type[T]) -> type[T]:
-    """Like `dataclass(frozen=True, slots=True)`, but only the type checker refuses an assignment.
+    """Like `dataclass(frozen=True, slots=True)`, but only the type checker and the tests refuse an assignment.
 
     A frozen dataclass compiles six methods at each import, and its constructor takes several times as long.
-    Here, only the constructor is compiled.
+    Here, only the constructor is compiled. The class still reports `frozen=True`, because `dataclass` would otherwise refuse
+    a user's frozen subclass.
     """
-    made: Any = dataclass(frozen=is_dataclass(cls), slots=True, eq=False, repr=False)(cls)
-    made.__dataclass_params__.frozen = True  # a user may subclass it as a frozen dataclass
+    made: Any = dataclass(frozen=FROZEN or is_dataclass(cls), slots=True, eq=False, repr=False)(cls)
+    made.__dataclass_params__.frozen = True
     values = _reader([each.name for each in fields(made) if each.compare])
 
     def equals(self: object, other: object) -> bool:

@@ -14,6 +14,9 @@ from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 from xdist.workermanage import WorkerController
 
+import tests.support.frozen_values  # noqa: F401 - it must precede the first value class
+
+# isort: split
 from tests.realserver.access import Access
 from tests.realserver.assets import find
 from tests.realserver.shared import Shared

@@ -1,29 +1,49 @@
 """A value class can be used like the frozen dataclass that earlier releases had in its place."""
 
 from copy import deepcopy
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import FrozenInstanceError, asdict, dataclass, field, replace
 
 import pytest
 
 from apis.meta import Ref
 from apis.values import value_class
 
+pytestmark = pytest.mark.usefixtures("frozen")
+
 BOTH = pytest.mark.parametrize("declare", [value_class, dataclass(frozen=True, slots=True)], ids=["value", "frozen"])
 REF = Ref("apps", "v1", "Deployment", "shop", "web")
+
+
+@pytest.fixture(params=[True, False], ids=["in tests", "in production"])
+def frozen(request, monkeypatch):
+    monkeypatch.setattr("apis.values.FROZEN", request.param)
 
 
 def test_equal_values_have_the_same_hash():
     assert len({REF, Ref(**asdict(REF)), replace(REF, name="db")}) == 2
 
 
+def test_the_tests_refuse_a_change_of_a_value():
+    changed = replace(REF)
+    with pytest.raises(FrozenInstanceError):
+        changed.name = "db"
+    with pytest.raises(FrozenInstanceError):
+        del changed.name
+    assert changed in {REF}
+
+
 def test_a_subclass_may_be_a_frozen_dataclass():
     """`dataclass` refuses a frozen subclass of a class that is not frozen."""
 
+    @value_class
+    class Target:
+        name: str
+
     @dataclass(frozen=True)
-    class Named(Ref):
+    class Titled(Target):
         title: str
 
-    assert Named(**asdict(REF), title="Web").key == REF.key
+    assert asdict(Titled("web", "Web")) == {"name": "web", "title": "Web"}
 
 
 @pytest.mark.parametrize("names", ["", "a", "ab"])
