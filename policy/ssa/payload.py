@@ -12,7 +12,7 @@ from typing import Any
 import orjson
 
 from apis import parts
-from apis.intent import NO_GROUP, Deletion, GroupRef, Policy, WriteOptions
+from apis.intent import NO_GROUP, Creation, Deletion, GroupRef, Policy, WriteOptions
 from apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
@@ -87,6 +87,7 @@ class SourceUse:
 
     place: str
     shared: bool
+    query: str = ""  # the `query_id` of the reader, if it is a `context` that this plan has read
 
 
 @value_class
@@ -136,7 +137,10 @@ class Desired:
         reader = self.as_source.place if self.as_source else ""
         if any(reader.startswith(f"{group.path}.") for group in self.groups):
             return False
-        return not self.lineage.inherited.isdisjoint(as_merged(queries_among(self.lineage.direct)))
+        queries = queries_among(self.lineage.direct)
+        if self.as_source and self.policy.creation is Creation.MERGE:
+            queries |= {self.as_source.query}  # this shows the cycle before the lineage has passed through it
+        return not self.lineage.inherited.isdisjoint(as_merged(queries))
 
     @property
     def group_id(self) -> str:

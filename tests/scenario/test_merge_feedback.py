@@ -2,9 +2,11 @@
 
 import pytest
 
+from apis.meta import LINEAGE_PREFIX
 from policy.plan.sources.settling import REWRITES
 from policy.ssa.lineage import parse_lineage
 from tests.support.api import eventually
+from tests.support.faults import Faulty, kill_before
 from tests.support.interleaving import Interleaved
 from tests.support.stage import config_map, group
 
@@ -66,6 +68,11 @@ def mirroring(source, space, key="v"):
     return group(target, context=context, namespaceNames={"include": [space]}, policy=MERGE | {"force": True})
 
 
+def inherited(manifest):
+    annotations = manifest["metadata"].get("annotations", {})
+    return [each for key, text in annotations.items() if key.startswith(LINEAGE_PREFIX) for each in parse_lineage(text).inherited]
+
+
 @pytest.mark.e2e(but="one parent")
 @pytest.mark.parametrize("together", [True, False], ids=["one parent", "two parents"])
 def test_templates_that_merge_into_each_other_do_not_undo_an_edit(stage, together):
@@ -76,13 +83,49 @@ def test_templates_that_merge_into_each_other_do_not_undo_an_edit(stage, togethe
     specs = [groups] if together else [groups[:1], groups[1:]]
     made = [stage.global_resource(f"p{at}", *spec, scope="AllNamespaces") for at, spec in enumerate(specs)]
 
+    def knows_cycle():
+        for parent in made:
+            stage.nudge(parent)  # each reconcile passes the lineage on by one step
+        return all(len(inherited(stage.read(each))) == 2 for each in objects)
+
     for value, edited in zip("23", objects, strict=True):
-        for parent in made * 2:
-            stage.nudge(parent)
+        eventually(knows_cycle)
+        manager.idle()  # an apply that is not recorded looks like an edit
         manager.stop()
         stage.api.merge_patch(edited, {"data": {"v": value}}).expect(200)
         manager.start()
         eventually(lambda value=value: all(stage.read(each)["data"] == {"v": value} for each in objects))
+
+
+@pytest.mark.e2e
+def test_one_parent_keeps_an_edit_before_the_lineage_has_passed_through_its_cycle(stage):
+    a, b = stage.namespace("a"), stage.namespace("b")
+    edited, other = (stage.create(config_map("x", {"v": "1"}, space)) for space in (a, b))
+    killed = []
+
+    def is_adopted(manifest):
+        return any(key.startswith(LINEAGE_PREFIX) for key in stage.read(manifest)["metadata"].get("annotations", {}))
+
+    def judge(call):
+        if call.verb == "apply" and inherited(call.body) and is_adopted(edited) and is_adopted(other):
+            killed.append(call)
+            return kill_before
+        return None
+
+    manager = stage.stopped_manager(width=1)
+    manager.wrap = lambda cluster: Faulty(cluster, judge)
+    stage.stack.enter_context(manager)
+    parent = stage.global_resource("p", mirroring(a, b), mirroring(b, a), scope="AllNamespaces")
+    eventually(lambda: killed)
+    manager.stop()
+
+    stage.api.merge_patch(edited, {"data": {"v": "2"}}).expect(200)
+    manager.wrap = lambda cluster: cluster
+    manager.start()
+    stage.nudge(parent)
+    manager.watches_sources()
+    assert "does not settle" not in stage.condition(parent)["message"]
+    assert stage.read(edited)["data"] == {"v": "2"}
 
 
 @pytest.mark.e2e

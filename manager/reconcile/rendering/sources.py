@@ -150,7 +150,8 @@ class Inputs:
             self._report_cycle(subject, query, cycle_finding(place, screened.looped[0]))
         elif query.name and not screened.items:
             self._report_missing(query, namespace, place, purpose)
-        self._note_use(source, SourceUse(place, copied or (bool(namespace) and not follows)), screened)
+        is_shared = copied or (bool(namespace) and not follows)
+        self._note_use(source, SourceUse(place, is_shared, "" if copied else screened.query), screened)
         has_own_output = bool(items) and not (copied or query.name)
         if not screened.items and not screened.looped and not has_own_output:
             self.found(unit, query_finding(place, query, namespace, found=False, copied=copied), subject.item)
@@ -228,7 +229,8 @@ class Inputs:
         for index, group in enumerate(self.intent.groups):
             for place, query in group.queries.items():
                 key = Key(split_api_version(query.api_version)[0], query.kind, query.namespace, query.name)
-                found[key] = SourceUse(f"spec.resources[{index}].{place}", shared=bool(query.namespace))
+                reader = found[key].query if key in found else ""
+                found[key] = SourceUse(f"spec.resources[{index}].{place}", shared=bool(query.namespace), query=reader)
         return found
 
     def found(self, unit: Unit, finding: Finding, item: str = "") -> None:
