@@ -10,6 +10,8 @@ from apis.record import Record
 from policy.kube.contents import has_data
 from policy.plan.mentions import Mention, Mentions
 
+_OWN_GROUP = "its group has policy.confirmDeletion"
+
 
 @dataclass(frozen=True)
 class ConfirmSettings:
@@ -33,16 +35,23 @@ class ConfirmSettings:
         """The setting because of which the deletion of a target needs a confirmation, or ""."""
         if not self.parent.traits.has_groups:
             return ""
-        if record.policy.confirm_deletion or (self._has_confirming_group and self._may_be_in_confirming_group(record)):
-            return "its group has policy.confirmDeletion"
+        if record.policy.confirm_deletion:
+            return _OWN_GROUP
+        if self._has_confirming_group and (why := self._why_in_spec(record)):
+            return why
         return "the controller runs with --confirm-data-deletion" if self.confirms_data and has_data(record) else ""
 
-    def _may_be_in_confirming_group(self, record: Record) -> bool:
+    def _why_in_spec(self, record: Record) -> str:
         """The field counts before it is applied, as in a cordoned parent, or in the edit that also renames the target."""
-        named = [group for group, _ in self._groups if record.group_id and group.name == record.group_id]
+        if groups := self._groups_of(record):
+            return _OWN_GROUP if any(group.policy.confirm_deletion for group in groups) else ""
+        return "it is data of an unknown group, and a group has policy.confirmDeletion" if has_data(record) else ""
+
+    def _groups_of(self, record: Record) -> list[Group]:
+        """The group with the recorded name, or else those that name the target most clearly."""
+        if named := [group for group, _ in self._groups if record.group_id and group.name == record.group_id]:
+            return named
         clearest = max(mentions(record.key) for _, mentions in self._groups)
-        likely = named or [group for group, mentions in self._groups if mentions(record.key) == clearest]
-        confirming = [group for group in likely if group.policy.confirm_deletion]
-        if named or clearest >= Mention.PATTERN:
-            return bool(confirming)
-        return has_data(record) and any(record.key.kind in repr(group) for group in confirming)
+        if clearest < Mention.PATTERN:
+            return []
+        return [group for group, mentions in self._groups if mentions(record.key) == clearest]

@@ -71,8 +71,10 @@ def test_the_contents_and_the_confirmation_decide_a_deletion(stays, confirms, co
         (record(), rule(group(config_map("{{ x }}"), policy=CONFIRM), group(config_map("settings"))), False),
         (record(), rule(group(config_map("other"), policy=CONFIRM)), False),
         (record(group_id="a"), rule(group(config_map("other"), name="a", policy=CONFIRM)), True),
-        (record(CLAIM), rule(group(config_map("other"), policy=CONFIRM)), False),
-        (record(CLAIM), rule(group(want("typo", kind="PersistentVolumeClaim").manifest, policy=CONFIRM)), True),
+        (record(CLAIM), rule(group(config_map("other"), policy=CONFIRM)), True),
+        (record(CLAIM), rule(group(config_map("other"), policy=CONFIRM), group(CLAIM.manifest)), False),
+        (record(CLAIM, group_id="a"), rule(group(config_map("x"), policy=CONFIRM), group(config_map("y"), name="a")), False),
+        (record(CLAIM), rule(group(config_map("other"), policy=CONFIRM), group(template="{{ x }}")), True),
     ],
 )
 def test_the_record_the_spec_or_the_flag_asks_for_a_confirmation(recorded, data_rule, confirmed):
