@@ -96,18 +96,27 @@ def _handover_message(claim: Claim, seconds: float) -> str:
 def _max_delay(claim: Claim, record: Record, evidence: Evidence) -> float:
     """Seconds for which a claim delays the deletion of a target of this parent."""
     key = record.key
-    if key in evidence.people and claim.permitted is None:
+    is_unchecked = claim.permitted is None
+    if is_unchecked and key in evidence.people:
         return 0.0  # each further dry run could take as long as a webhook's timeout
-    is_instance = not evidence.parent.traits.has_groups  # it reads no subjects, and records no generated values
-    if key in evidence.people or evidence.blocks_namespace or (is_instance and grants_access(key)):
+    if evidence.blocks_namespace or _may_prolong_access(claim, record, evidence):
         return SHORT_WAIT
-    is_needed = has_data(record) or (claim.shares and not grants_access(key))
-    if claim.permitted is None and is_needed:
-        return inf
+    if is_unchecked and (has_data(record) or (claim.shares and not grants_access(key))):
+        return inf  # an outage must not delete data, or configuration that another parent still uses
     if claim.tenant and not evidence.parent.kind.namespaced:
-        return SHORT_WAIT
-    if grants_access(key) and not claim.rendered:
-        return SHORT_WAIT
-    may_be_data = has_data(record) or (is_instance and has_values(key))
-    is_limited = claim.tenant and not may_be_data
-    return LONG_WAIT if is_limited or not claim.named else inf
+        return SHORT_WAIT  # a tenant must not block the platform
+    if _may_be_data(record, evidence):
+        return inf if claim.named else LONG_WAIT
+    return inf if claim.named and not claim.tenant else SHORT_WAIT
+
+
+def _may_prolong_access(claim: Claim, record: Record, evidence: Evidence) -> bool:
+    """Whether a wait may keep access that no parent wants. An instance does not read the subjects of its bindings."""
+    is_instance = not evidence.parent.traits.has_groups
+    return record.key in evidence.people or (grants_access(record.key) and (is_instance or not claim.rendered))
+
+
+def _may_be_data(record: Record, evidence: Evidence) -> bool:
+    """An instance does not record which of its values are generated."""
+    is_instance = not evidence.parent.traits.has_groups
+    return has_data(record) or (is_instance and has_values(record.key))

@@ -33,6 +33,7 @@ from tests.support.stage import config_map
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 MAP, ROLE = want("old"), want("old", kind="RoleBinding", api="rbac.authorization.k8s.io/v1")
+DATA = want("old", kind="PersistentVolumeClaim")
 GLOBAL, TENANT = Claim("b", "b", tenant=False), Claim("c", "c", tenant=True)
 NONE, POSSIBLE, PATTERN, EXACT = Mention
 
@@ -72,10 +73,12 @@ def test_a_removal_waits_for_the_failures_of_its_change(target, unit, change, wa
     [
         (ROLE, "GlobalTenantResource", GLOBAL, [0, 30, 300]),
         (MAP, "GlobalTenantResource", TENANT, [0]),
-        (MAP, "TenantResource", TENANT, [0, 30]),
+        (MAP, "TenantResource", TENANT, [0]),
+        (DATA, "TenantResource", TENANT, [0, 30, 300]),
+        (DATA, "TenantResource", replace(GLOBAL, rendered=False, named=False), [0, 30]),
         (MAP, "TenantResource", replace(TENANT, permitted=False), []),
         (MAP, "TenantResource", replace(GLOBAL, rendered=False), [0, 30, 300]),
-        (MAP, "TenantResource", replace(GLOBAL, rendered=False, named=False), [0, 30]),
+        (MAP, "TenantResource", replace(GLOBAL, rendered=False, named=False), [0]),
         (ROLE, "TenantResource", replace(GLOBAL, rendered=False), [0]),
     ],
 )
