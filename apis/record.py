@@ -20,7 +20,7 @@ MESSAGE_LIMIT = 1024
 """The maximum length of a target's message."""
 
 
-class Change(NamedTuple):
+class PendingChange(NamedTuple):
     """An unfinished change of a target: its new manifest is not Ready, or it is withdrawn and not pruned yet."""
 
     number: int = 0  # the number of the plan that made the change (`policy.plan.changes`)
@@ -58,7 +58,7 @@ class Record:
     message: str = ""
     gone: str = ""  # when the removed object was first seen absent; it is read once more before the record is dropped
     generation: int = field(default=0, compare=False)  # the object's, after this replica's last apply; it is not stored
-    change: Change | None = None
+    change: PendingChange | None = None
     group_id: str = ""  # `GroupRef.id` of the group that last rendered it
     basis: str = ""  # if its group reads its namespace: a digest of the group's other inputs; otherwise SHARED_SOURCES or ""
     generated: bool = False  # a Secret or ConfigMap with a condition, whose values may exist nowhere else

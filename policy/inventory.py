@@ -34,7 +34,7 @@ from apis.intent import Creation, Deletion, Pace, Policy
 from apis.meta import Key, Manifest, Ref
 from apis.problems import Blocked
 from apis.reasons import Reason
-from apis.record import Change, Record
+from apis.record import PendingChange, Record
 from apis.seen import parse_seen
 from apis.values import value_class
 from policy.election.membership import stable_hash
@@ -139,13 +139,13 @@ def _item(record: Record, limit: int) -> Manifest:
     return item | {"change": _encode_change(record.change)} if record.change else item
 
 
-def _encode_change(change: Change) -> Manifest:
+def _encode_change(change: PendingChange) -> Manifest:
     return _non_empty(**change._asdict() | {"heirs": list(change.heirs)})
 
 
-def _decode_change(stored: Manifest) -> Change:
-    known = {name: stored[name] for name in Change._fields if name in stored}
-    return Change(**known | {"heirs": tuple(stored.get("heirs", ()))})
+def _decode_change(stored: Manifest) -> PendingChange:
+    known = {name: stored[name] for name in PendingChange._fields if name in stored}
+    return PendingChange(**known | {"heirs": tuple(stored.get("heirs", ()))})
 
 
 def _record_of(item: Manifest) -> Record:

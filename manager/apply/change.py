@@ -55,7 +55,7 @@ class RoleChange:
 
 
 @value_class
-class Change:
+class ChangeSet:
     """Everything that one run writes. `parents` includes permit templates, and `objects` has those of the files."""
 
     parents: Sequence[Parent]
@@ -87,7 +87,7 @@ class Change:
         return offers | {risk.order for _, risk in self.forecast.risks if risk.order}
 
 
-def only_widens(first: Change, second: Change) -> bool:
+def only_widens(first: ChangeSet, second: ChangeSet) -> bool:
     """Whether the second plan only grants the permissions of the first in further namespaces of a Tenant that was unknown."""
     announced = {report.parent.ref.key for report in first.forecast.unknown if report.parent.namespace}
     if any(parent.ref.key not in announced for parent in second.parents) or any(write.changes for write in second.objects):
@@ -134,7 +134,7 @@ def offering_skip() -> Iterator[None]:
         raise
 
 
-async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope | None, *, force: bool, asks: bool) -> Change:
+async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope | None, *, force: bool, asks: bool) -> ChangeSet:
     """Plan and check all writes. Without a `scope`, no roles are generated. Writes nothing, and raises a Problem.
 
     `asks` says whether a user will read the plan and answer.
@@ -169,7 +169,7 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     shown = await forecast(planner, parents, session.planner_for(parents))
     for_administrators = {f"{report.parent}: {TENANT_CAN_USE}" for report in shown.unknown}  # the user is that tenant
     roles = replace(roles, warnings=[warning for warning in roles.warnings if warning not in for_administrators])
-    change = Change(parents, objects, roles, shown, planner, list(_key_warnings(planned)))
+    change = ChangeSet(parents, objects, roles, shown, planner, list(_key_warnings(planned)))
     _check_specs(change)
     check_order(change.forecast, changed)
     in_teams = {write.key for write in roles.writes if is_elsewhere(write.key)}  # their failure stops nothing
@@ -182,7 +182,7 @@ def _is_earlier_output(manifest: Manifest, parents: Sequence[Parent]) -> bool:
     return key.group == RBAC and is_generated(manifest) and any(belongs_to(key, parent) for parent in parents)
 
 
-def _check_specs(change: Change) -> None:
+def _check_specs(change: ChangeSet) -> None:
     """Raise for a parent that cannot work at all. A failure in one namespace must not keep a change from the others."""
     keys = {parent.ref.key for parent in change.parents}
     for report in (each for each in change.forecast.reports if each.parent.ref.key in keys):
@@ -254,7 +254,7 @@ async def _role_change(session: Session, planner: Planner, parents: Sequence[Par
     return RoleChange(live, {**live, **interim}, wanted.objects, role_writes(live, interim), accounts, warnings)
 
 
-async def check_change(session: Session, change: Change, *, replans: bool) -> None:
+async def check_change(session: Session, change: ChangeSet, *, replans: bool) -> None:
     """Raise Blocked if the plan is outdated. A team's edit of a generated object stops only that write."""
     with before_writing():
         for write in change.writes:
@@ -264,7 +264,7 @@ async def check_change(session: Session, change: Change, *, replans: bool) -> No
             await check_forecast(session, change.planner, change.parents, change.forecast)
 
 
-async def write_change(session: Session, change: Change, warnings: list[str]) -> list[Parent]:
+async def write_change(session: Session, change: ChangeSet, warnings: list[str]) -> list[Parent]:
     """Apply all objects, and return the stored parents. Adds to the `warnings`. Raises API errors."""
     stored: dict[Key, Manifest] = {}
     orders, seen = change.orders, set[Key]()

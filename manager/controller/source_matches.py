@@ -22,7 +22,7 @@ RECENT = 1000
 """How many changes are kept for the sources that a running reconcile has read."""
 
 
-class Change(NamedTuple):
+class SourceChange(NamedTuple):
     """A change of one object. `labels` are those before and after it."""
 
     at: float
@@ -41,7 +41,7 @@ class SourceMatches:
         self._index: dict[tuple[str, str], set[Source]] = {}  # by namespace, and by name or label
         self._labels: dict[str, str] = {}  # as JSON, by "namespace/name": an object that loses a label leaves a source
         self._fingerprints: dict[str, Fingerprint] = {}
-        self._recent: deque[Change] = deque()
+        self._recent: deque[SourceChange] = deque()
         self._known_since = -inf
 
     def add(self, source: Source) -> None:
@@ -77,7 +77,7 @@ class SourceMatches:
         self._known_since = now
         self._recent.clear()
 
-    def note(self, event: Event, now: float) -> Change:
+    def note(self, event: Event, now: float) -> SourceChange:
         """Record an event."""
         metadata = event.object["metadata"]
         namespace = metadata.get("namespace", "")
@@ -88,7 +88,7 @@ class SourceMatches:
             self._labels[place] = orjson.dumps(labels).decode()
 
         versions = (labels,) if event.type == "ADDED" else (before, labels)
-        change = Change(now, namespace, metadata["name"], versions, self._note_fingerprint(place, event))
+        change = SourceChange(now, namespace, metadata["name"], versions, self._note_fingerprint(place, event))
         self._recent.append(change)
         if len(self._recent) > RECENT:
             self._known_since = self._recent.popleft().at
@@ -103,7 +103,7 @@ class SourceMatches:
         after = self._fingerprints[place] = fingerprint(event.object["metadata"])
         return before is not None and is_status_write(resource.group, before, after)
 
-    def affected(self, change: Change) -> Iterator[Source]:
+    def affected(self, change: SourceChange) -> Iterator[Source]:
         """The sources that had the object, or have it now."""
         terms = {"", change.name, *(f"{key}={value}" for labels in change.labels for key, value in labels.items())}
         candidates = (self._index.get(term, ()) for term in product({"", change.namespace}, terms))

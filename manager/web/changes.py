@@ -44,7 +44,7 @@ KEEP_SECONDS = 120.0
 """How long an open page keeps a plan while its rollout stands still."""
 
 
-class Change(NamedTuple):
+class ChangeEntry(NamedTuple):
     """What happens to one or more targets. Each of the `lines` starts with `+`, `-`, a space, or `@` for a field path."""
 
     verb: str
@@ -58,7 +58,7 @@ class Change(NamedTuple):
 class Changes(NamedTuple):
     """Each change with the namespaces that get it, warnings and removals first. `gaps` say why some may be missing."""
 
-    entries: list[tuple[Change, list[str]]]
+    entries: list[tuple[ChangeEntry, list[str]]]
     gaps: list[str]
 
 
@@ -86,7 +86,7 @@ async def _read(viewer: Viewer, parent: Parent, turn: asyncio.Lock) -> Changes:
         if unlisted := [each for each in omissions if each.kind == f"{parent.kind.kind}.{parent.kind.group}"]:
             raise Forbidden(unlisted[0].message) from None  # the planner has not found the parent
         raise
-    places: defaultdict[Change, list[str]] = defaultdict(list)
+    places: defaultdict[ChangeEntry, list[str]] = defaultdict(list)
     for target in report.targets:
         if target.outcome.count not in ("unchanged", "skipped"):
             places[_change(target.decision.key, target.outcome)].append(target.decision.key.namespace)
@@ -127,7 +127,7 @@ async def _preview(reader: ClusterReader, decision: Decision, owner: Owner) -> P
     return preview_of(decision, owner, live)
 
 
-def _change(key: Key, target: PlannedTarget) -> Change:
+def _change(key: Key, target: PlannedTarget) -> ChangeEntry:
     preview = target.preview
     lines = [line for each in preview.changes for line in field_diff(each.path, each.before, each.after)]
     lines += [line for path in preview.falls for line in (f"@ {path}", "  (removed, or returns to its default)")]
@@ -140,7 +140,7 @@ def _change(key: Key, target: PlannedTarget) -> Change:
         note = "The values are hidden, because they may come from a Secret."
     elif target.verb == Verb.APPLY and target.succeeds and not lines:
         note = "Only Copyhold's labels and annotations change."
-    return Change(target.count, key.kind, key.name, tuple(lines), warning, note)
+    return ChangeEntry(target.count, key.kind, key.name, tuple(lines), warning, note)
 
 
 class _WithoutImpersonation(Layer):

@@ -22,7 +22,7 @@ from policy.permits.errors import Refused
 from policy.permits.lifecycle import apply_request
 from policy.permits.status_patch import StatusPatch
 from policy.permits.trail import Sign, Verify, head
-from policy.permits.transition import Change
+from policy.permits.transition import StatusChange
 
 
 def value_of(permit: Manifest) -> str | None:
@@ -86,7 +86,9 @@ def asks_for(request: Manifest, phase: Phase) -> bool:
     return isinstance(request.get("status"), dict) and request["status"].get("phase") == phase
 
 
-def perform(permit: Manifest, request: Manifest, verify: Verify, now: datetime, present: Manifest | None = None) -> Change | None:
+def perform(
+    permit: Manifest, request: Manifest, verify: Verify, now: datetime, present: Manifest | None = None
+) -> StatusChange | None:
     """The change for a pending request. None if its signature is wrong, or if the transition is no longer possible."""
     key, signature = request.get("key"), request.get("signature")
     if not isinstance(key, str) or not isinstance(signature, str) or not verify(key, _signed_text(request), signature):

@@ -2,7 +2,7 @@
 
 These targets grant the permissions of a ServiceAccount: a Pod or a workload that creates Pods, another kind with a
 `serviceAccountName` field (resolved in its namespace), and a token Secret. Kinds that grant permissions by their own mechanism
-(`otherwise`) are unresolved. What a Pod mounts and what it can do to its node are outside RBAC and are not reported.
+(`unresolved_grant`) are unresolved. What a Pod mounts and what it can do to its node are outside RBAC and are not reported.
 """
 
 import re
@@ -92,7 +92,7 @@ def indirect_grants(target: Manifest, live: Manifest | None) -> tuple[IndirectGr
     return tuple(IndirectGrant(ref.namespace, name, display_name(ref)) for name in sorted(names) if ref.namespace)
 
 
-def otherwise(target: Manifest) -> Manifest | None:
+def unresolved_grant(target: Manifest) -> Manifest | None:
     """An unresolved row if the target grants permissions in a way that Copyhold cannot analyze, otherwise None.
 
     Examples are certificates, webhooks, aggregated APIs, bootstrap tokens, roles of other systems, and objects that make a

@@ -60,10 +60,10 @@ from policy.permits.request import UserRequest, illegal, unsupported
 from policy.permits.review import approve, deny
 from policy.permits.schedule import phase_of
 from policy.permits.status_patch import StatusPatch
-from policy.permits.transition import Change, Transition
+from policy.permits.transition import StatusChange, Transition
 
 __all__ = [
-    "Change",
+    "StatusChange",
     "Transition",
     "activate",
     "apply_request",
@@ -85,7 +85,7 @@ MAX_STATUS_BYTES = 1_000_000
 """Above this status size a permit can only be ended. An object is limited to 1.5 MB, and the last transition must still fit."""
 
 
-def apply_request(permit: Manifest, wanted: Any, actor: Manifest, now: datetime, present: Manifest | None = None) -> Change:
+def apply_request(permit: Manifest, wanted: Any, actor: Manifest, now: datetime, present: Manifest | None = None) -> StatusChange:
     """Compute the result of a client's status write to the stored permit. Raises Refused (400, 403, 409, 422).
 
     Only the fields of `wanted` that `policy.permits.status_patch` reads are used. `actor` is the authenticated user, and `now` is
@@ -94,7 +94,7 @@ def apply_request(permit: Manifest, wanted: Any, actor: Manifest, now: datetime,
     """
     status = permit.get("status") or {}
     if (wanted or {}) == status:
-        return Change(status)
+        return StatusChange(status)
     ask = UserRequest(permit, status, phase_of(status), StatusPatch.of(wanted, status), actor, now, present)
     if ask.wish.phase == ask.phase:
         raise Refused(
@@ -120,32 +120,32 @@ def _check_can_transition(ask: UserRequest) -> None:
         raise Refused(422, f"status.transitions has {TRANSITIONS} entries: expire the permit, and request a new one")
 
 
-def _activate(ask: UserRequest) -> Change:
+def _activate(ask: UserRequest) -> StatusChange:
     """Only the controller activates a permit, so a user's request changes nothing."""
     if ask.phase != Phase.APPROVED:
         raise illegal("can only activate an approved request")
     start = ask.status["request"].get("startTime")
     if start and ask.now < parse_time(start):
         raise Refused(409, f"cannot activate ResourcePermit before its startTime {start}: it is activated then")
-    return Change(ask.status, warning="the permit is approved, and is activated as soon as every target can be applied")
+    return StatusChange(ask.status, warning="the permit is approved, and is activated as soon as every target can be applied")
 
 
-def _retry(ask: UserRequest) -> Change:
+def _retry(ask: UserRequest) -> StatusChange:
     if ask.phase != Phase.FAILED:
         raise illegal("can only retry a failed request")
     step = Transition(Phase.RETRYING, ask.actor, reasons.retry_permitted_by(ask.actor), ask.wish.message)
-    return Change(enter_phase(ask.status, Phase.RETRYING, ask.now), step)
+    return StatusChange(enter_phase(ask.status, Phase.RETRYING, ask.now), step)
 
 
-def _expire(ask: UserRequest) -> Change:
-    return Change(*expire(ask.status, reasons.expired_by(ask.actor), ask.now, ask.wish.message, actor=ask.actor))
+def _expire(ask: UserRequest) -> StatusChange:
+    return StatusChange(*expire(ask.status, reasons.expired_by(ask.actor), ask.now, ask.wish.message, actor=ask.actor))
 
 
-def _fail(ask: UserRequest) -> Change:
+def _fail(ask: UserRequest) -> StatusChange:
     raise illegal("cannot fail an expired request") if ask.phase == Phase.EXPIRED else unsupported(ask)
 
 
-_HANDLERS: dict[Phase, Callable[[UserRequest], Change]] = {
+_HANDLERS: dict[Phase, Callable[[UserRequest], StatusChange]] = {
     Phase.APPROVED: approve,
     Phase.DENIED: deny,
     Phase.ACTIVE: _activate,

@@ -18,12 +18,12 @@ from policy.permits.schedule import UNDECIDED, deadline, is_old_denial, rules_of
 from policy.permits.snapshot import Snapshot
 from policy.permits.status_patch import adjust
 from policy.permits.terms import check_approval, check_comment, counting, quorum
-from policy.permits.transition import Change, Transition
+from policy.permits.transition import StatusChange, Transition
 
 _CLEARED = "earlier approvals do not count, because they are too old or for another digest, or the template was changed"
 
 
-def approve(ask: UserRequest) -> Change:
+def approve(ask: UserRequest) -> StatusChange:
     """Record an approval, and approve the permit if it was the last one required. Raises Refused (403, 409, 422)."""
     if ask.phase == Phase.DENIED:
         raise illegal("cannot approve a denied request")
@@ -60,7 +60,7 @@ def _apply_adjustments(ask: UserRequest) -> Manifest:
     return replace(Snapshot.of(ask.status), request=request).into(ask.status)
 
 
-def _add_approval(ask: UserRequest, status: Manifest) -> Change:
+def _add_approval(ask: UserRequest, status: Manifest) -> StatusChange:
     request, permit = status["request"], ask.permit | {"status": status}
     check_approval(permit, ask.present, ask.actor, ask.now)
     check_comment(request, ask.present, ask.wish.message)
@@ -81,7 +81,7 @@ def _add_approval(ask: UserRequest, status: Manifest) -> Change:
     if ask.wish.message:
         review["message"] = ask.wish.message
     step = Transition(Phase.APPROVED, ask.actor, reasons.approved_by(ask.actor), ask.wish.message)
-    return Change(
+    return StatusChange(
         enter_phase(status | {"review": with_quorum(review, request, required)}, Phase.APPROVED, ask.now), step, cleared
     )
 
@@ -92,11 +92,11 @@ def with_quorum(review: Manifest, request: Manifest, required: int) -> Manifest:
     return rest if required == required_approvals(request["approvals"]) else rest | {"required": required}
 
 
-def _partial_approval(ask: UserRequest, status: Manifest, review: Manifest, count: str) -> Change:
+def _partial_approval(ask: UserRequest, status: Manifest, review: Manifest, count: str) -> StatusChange:
     """The message is stored only in the approval. In `review.message`, the next reviewer's patch would send it as their own."""
     message = f"{count}: {ask.wish.message}" if ask.wish.message else count
     step = Transition(Phase.REQUESTED, ask.actor, TransitionReason.APPROVAL_RECORDED, message)
-    return Change(enter_phase(status | {"review": review}, Phase.REQUESTED, ask.now), step, count)
+    return StatusChange(enter_phase(status | {"review": review}, Phase.REQUESTED, ask.now), step, count)
 
 
 def _approval(reviewer: Manifest, request: Manifest, now: datetime, message: str) -> Manifest:
@@ -104,7 +104,7 @@ def _approval(reviewer: Manifest, request: Manifest, now: datetime, message: str
     return given | {"message": message} if message else given
 
 
-def deny(ask: UserRequest) -> Change:
+def deny(ask: UserRequest) -> StatusChange:
     """Deny the permit, which ends the review. Earlier approvals stay in the status. Raises Refused (422)."""
     if ask.phase in (Phase.APPROVED, Phase.ACTIVE):
         raise illegal("cannot deny an already approved or active request")
@@ -117,4 +117,4 @@ def deny(ask: UserRequest) -> Change:
     status = enter_phase(ask.status | {"review": review}, Phase.DENIED, ask.now)
     if is_old_denial(ask.permit | {"status": status}):  # only the request is old, so the usual retention applies
         status = with_ready(status, ask.now, "False", Phase.DENIED, "the request was denied")
-    return Change(status, step)
+    return StatusChange(status, step)

@@ -17,7 +17,7 @@ class Transition:
 
 
 @value_class
-class Change:
+class StatusChange:
     """The result of a user's request or of a check: the new status, and the transition that is not yet appended to it.
 
     Without a transition, nothing changes. `warning` is returned to the user, and may be empty.

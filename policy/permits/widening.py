@@ -16,7 +16,7 @@ from policy.permits.reasons import TransitionReason
 from policy.permits.risks import risks_of, worst_first
 from policy.permits.schedule import active_of, with_active
 from policy.permits.summary import joined
-from policy.permits.transition import Change, Transition
+from policy.permits.transition import StatusChange, Transition
 
 MAX_ENTRIES = 10
 """After this many entries, only a new risk gets another one, so that a changing role cannot fill the audit trail."""
@@ -25,24 +25,24 @@ _MAX_COMPARISONS = 2_000_000
 """Beyond this, a changed rule counts as new as a whole. A tenant chooses the size of its rules."""
 
 
-def widen(status: Manifest, current: Sequence[Manifest], roles: Sequence[str]) -> Change:
+def widen(status: Manifest, current: Sequence[Manifest], roles: Sequence[str]) -> StatusChange:
     """Compare the `current` grants with the recorded ones. `roles` are the names of the changed roles."""
     before = list(active_of(status).get("addedGrants") or ())
     new = list(gained([*(status.get("grants") or ()), *before], current))
     after = sort_grants([*before, *new])
     if all(grant in before for grant in after):
-        return Change(status)
+        return StatusChange(status)
     changed = with_active(status, {"addedGrants": after})
     entries = sum(each["reason"] == TransitionReason.GRANTS_WIDENED for each in status["transitions"])
     if entries >= MAX_ENTRIES and set(risks_of(after)) <= set(risks_of(before)):
-        return Change(changed)
+        return StatusChange(changed)
     risks = ", ".join(risk.label for risk in risks_of(new)) or "none"
     grants = joined([_describe(grant) for grant in worst_first(new)], 1200)
     message = f"{joined(roles, 300)} changed, and the permit grants more than was approved (risks: {risks}): {grants}"
     if entries + 1 >= MAX_ENTRIES:
         message += "; further changes without a new risk are only in status.active.addedGrants"
     until = status["active"].get("until", "")
-    return Change(changed, Transition(Phase.ACTIVE, SYSTEM, TransitionReason.GRANTS_WIDENED, message, until))
+    return StatusChange(changed, Transition(Phase.ACTIVE, SYSTEM, TransitionReason.GRANTS_WIDENED, message, until))
 
 
 def gained(known: Sequence[Manifest], current: Sequence[Manifest]) -> Iterator[Manifest]:

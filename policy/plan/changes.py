@@ -11,7 +11,7 @@ from dataclasses import replace
 from apis.intent import Deletion, Pace
 from apis.meta import Key
 from apis.reasons import Reason
-from apis.record import Change, Record
+from apis.record import PendingChange, Record
 from policy.health.rules import needs_check
 from policy.kube.contents import has_data
 from policy.plan.decide import PRUNES, Decision
@@ -28,7 +28,7 @@ _Place = tuple[str, ...]
 def numbered(plan: Plan, records: RecordIndex, follows: Callable[[Record], bool] = lambda _record: False) -> Plan:
     """The plan with its number. The record of each withdrawn target gets the number, its replacement and its cause.
 
-    `follows` gives `Change.follows`.
+    `follows` gives `PendingChange.follows`.
     """
     plan = replace(plan, number=records.latest + 1)
     unrendered = [
@@ -59,9 +59,9 @@ def numbered(plan: Plan, records: RecordIndex, follows: Callable[[Record], bool]
     return plan.having(changed.get(decision.key, decision) for decision in plan.decisions)
 
 
-def _numbered_withdrawal(record: Record, number: int) -> Change:
+def _numbered_withdrawal(record: Record, number: int) -> PendingChange:
     """A withdrawal that a blocked parent has recorded has no number yet."""
-    change = withdrawal(record) or Change()
+    change = withdrawal(record) or PendingChange()
     return change if change.number else change._replace(number=number)
 
 
@@ -82,7 +82,7 @@ def _withdraws(decision: Decision, record: Record, changing_units: set[str]) -> 
     return newly_unresolved and record.unit in changing_units
 
 
-def withdrawal(record: Record | None) -> Change | None:
+def withdrawal(record: Record | None) -> PendingChange | None:
     """The change that withdrew a target, if any."""
     return record.change if record and record.change and not record.change.payload else None
 
@@ -104,7 +104,7 @@ def is_harmless(record: Record | None) -> bool:
     return change is not None and bool(change.replacement or change.follows) and not has_data(record)
 
 
-def with_change(decision: Decision, change: Change) -> Decision:
+def with_change(decision: Decision, change: PendingChange) -> Decision:
     """The decision with this change in its record."""
     record = decision.item.record
     if record is None or record.change == change:
@@ -117,7 +117,7 @@ def with_record(decision: Decision, record: Record) -> Decision:
     return replace(decision, item=replace(decision.item, record=record))
 
 
-def _replacements(withdrawn: Sequence[tuple[Record, Change]], wanted: Mapping[Key, Decision]) -> dict[Key, str]:
+def _replacements(withdrawn: Sequence[tuple[Record, PendingChange]], wanted: Mapping[Key, Decision]) -> dict[Key, str]:
     """Match each new target to one withdrawn target of the same kind, namespace and unit.
 
     The targets of the same item are matched first.
@@ -196,11 +196,11 @@ def stamped(decision: Decision, record: Record | None, plan: Plan) -> Record | N
     return record if change == record.change else replace(record, change=change)
 
 
-def _change(decision: Decision, desired: Desired, plan: Plan) -> Change | None:
+def _change(decision: Decision, desired: Desired, plan: Plan) -> PendingChange | None:
     before = decision.item.record
     live = decision.item.live
     if before is None:
-        return Change(plan.number, plan.number, desired.digest)
+        return PendingChange(plan.number, plan.number, desired.digest)
 
     earlier = None if withdrawal(before) else before.change
     generated = desired.policy.condition and not (decision.writes and before.uid)  # each rendering may differ
@@ -213,4 +213,4 @@ def _change(decision: Decision, desired: Desired, plan: Plan) -> Change | None:
 
     mine = live.held_by(plan.owner.manager) if live is not None else None
     failed = bool(before.payload) and (not before.ok or mine is None or mine.fields != before.fields)
-    return Change(plan.number, 0 if failed else plan.number, desired.digest)
+    return PendingChange(plan.number, 0 if failed else plan.number, desired.digest)

@@ -31,7 +31,7 @@ class ConfirmSettings:
     def _has_confirming_group(self) -> bool:
         return any(group.policy.confirm_deletion for group, _ in self._groups)
 
-    def why_confirmed(self, record: Record) -> str:
+    def why_needs_confirmation(self, record: Record) -> str:
         """The setting because of which the deletion of a target needs a confirmation, or ""."""
         if not self.parent.traits.has_groups:
             return ""

@@ -6,7 +6,7 @@ from dataclasses import replace
 from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Key
 from apis.reasons import Reason
-from apis.record import Change, Record
+from apis.record import PendingChange, Record
 from apis.seen import RemovalDigest
 from policy.kube.contents import is_stateless
 from policy.plan.changes import withdrawal
@@ -29,7 +29,7 @@ def confirm(record: Record, check: Reason) -> Record:
     if check in _CHECKS and is_confirmed(record, check):
         return record
     change = withdrawal(record) if check in _CHECKS else record.change
-    return replace(record, change=(change or Change())._replace(confirmed=check))
+    return replace(record, change=(change or PendingChange())._replace(confirmed=check))
 
 
 def confirmed_records(parent: Parent, records: RecordIndex) -> dict[Key, Record]:

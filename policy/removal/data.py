@@ -55,7 +55,11 @@ def deletes_container(removal: Decision) -> bool:
 def _why_unconfirmed(item: Item, record: Record, evidence: Evidence) -> str:
     if is_confirmed(record, Reason.PRUNE_BLOCKED):
         return ""
-    return evidence.settings.why_confirmed(record) or _why_inherited(item, evidence.parent) or _why_reserved(record, evidence)
+    return (
+        evidence.settings.why_needs_confirmation(record)
+        or _why_inherited(item, evidence.parent)
+        or _why_reserved(record, evidence)
+    )
 
 
 def _why_reserved(record: Record, evidence: Evidence) -> str:

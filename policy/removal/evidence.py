@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from apis.kind import Parent
 from apis.meta import Key
-from apis.record import Change, Record
+from apis.record import PendingChange, Record
 from apis.values import value_class
 from policy.plan.decision import Decision, Owner
 from policy.plan.subjects import Person, Replacements
@@ -88,9 +88,9 @@ class Evidence:
         return self.inventory.parent
 
     @cached_property
-    def unfinished(self) -> Mapping[str, Sequence[tuple[Record, Change]]]:
+    def unfinished(self) -> Mapping[str, Sequence[tuple[Record, PendingChange]]]:
         """The new and changed targets that are not Ready, by unit."""
-        found: dict[str, list[tuple[Record, Change]]] = {}
+        found: dict[str, list[tuple[Record, PendingChange]]] = {}
         for record in self.inventory.records.failed.values():
             if record.change is not None and record.change.payload:
                 found.setdefault(record.unit, []).append((record, record.change))

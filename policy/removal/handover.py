@@ -4,7 +4,7 @@ from dataclasses import replace
 from math import inf
 
 from apis.reasons import Reason
-from apis.record import Change, Record
+from apis.record import PendingChange, Record
 from policy.kube.contents import grants_access, has_data, has_values
 from policy.kube.timestamps import format_time, parse_time
 from policy.plan.changes import with_change, withdrawal
@@ -36,7 +36,7 @@ def await_next_parent(removal: Decision, record: Record, evidence: Evidence) -> 
     if not evidence.parent.is_local and any(claim.named and not claim.tenant for claim in claims):
         claims = [claim for claim in claims if not claim.tenant]  # a tenant must not intercept a move within the platform
 
-    change = withdrawal(record) or Change()
+    change = withdrawal(record) or PendingChange()
     change = change._replace(offered=change.offered or format_time(evidence.now))
     waited = (evidence.now - parse_time(change.offered)).total_seconds()
     if awaited := [claim for claim in claims if waited < _max_delay(claim, record, evidence)]:
@@ -57,7 +57,7 @@ def _leave_to_user(removal: Decision, record: Record, evidence: Evidence, claim:
     return removal.postponed(Reason.CONFIRMATION_PENDING, why)
 
 
-def _offer(removal: Decision, record: Record, evidence: Evidence, change: Change, awaited: list[Claim]) -> Decision:
+def _offer(removal: Decision, record: Record, evidence: Evidence, change: PendingChange, awaited: list[Claim]) -> Decision:
     first = max(awaited, key=lambda claim: _max_delay(claim, record, evidence))
     seconds = _max_delay(first, record, evidence)
     if first.permitted is None and seconds == inf:

@@ -3,7 +3,7 @@
 from datetime import datetime, timedelta
 
 from apis.reasons import Reason
-from apis.record import SHARED, Change, Record
+from apis.record import SHARED, PendingChange, Record
 from policy.kube.contents import grants_access, has_data
 from policy.kube.timestamps import format_time, parse_time
 from policy.plan.changes import with_change, withdrawal
@@ -27,7 +27,7 @@ def start_source_wait(removal: Decision, record: Record, evidence: Evidence) -> 
     has_read_sources = bool(record.basis)
     if not has_read_sources and not lacks_tenant:
         return removal
-    change = withdrawal(record) or Change()
+    change = withdrawal(record) or PendingChange()
     return with_change(removal, change._replace(missing=change.missing or format_time(evidence.now)))
 
 

@@ -338,6 +338,10 @@ def _replaces_unhealthy(decision: Decision) -> bool:
 
 
 def _may_read_parent(group: Group) -> bool:
+    """Whether an edit of the parent's metadata must follow the waves. A Jinja2 or CEL expression cannot read it without its name.
+
+    If all groups counted, each edit of one group would make the others wait too, even during a halt.
+    """
     return group.engine is Engine.GOTEMPLATE or "parent" in repr(group)
 
 

@@ -49,9 +49,9 @@ class ItemSources:
         """It is empty until one of the group's sources changes."""
         return self._revisions.get(tag(group), "")
 
-    def stored(self, excused: frozenset[str]) -> Items:
+    def stored(self, ignored: frozenset[str]) -> Items:
         """The value for the status."""
-        return Items(excused, _format(self._contents), _format(self._revisions))
+        return Items(ignored, _format(self._contents), _format(self._revisions))
 
 
 def _parse(entries: Iterable[str]) -> dict[str, str]:

@@ -1,4 +1,8 @@
-"""Keeps the items and the namespace of one team from halting the rollout of all teams."""
+"""Keeps the items and the namespace of one team from halting the rollout of all teams.
+
+A failure says nothing about a rollout if it is older, or if a team has created or edited the item since the start.
+The *ignore list* has the digests of those parts, targets and groups. The status stores it as `rollout.excused`.
+"""
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Set
@@ -21,7 +25,7 @@ def tag(name: object) -> str:
     return digest_of(str(name))[:10]
 
 
-def excuses(failures: Collection[tuple[str, str | Key]]) -> frozenset[str]:
+def ignore_list(failures: Collection[tuple[str, str | Key]]) -> frozenset[str]:
     """`Items.excused` for these units, and their failing parts, targets and groups."""
     parts = [str(name) for _, name in failures if is_part(str(name))]
     room = max(MAX_DIGESTS // 2, MAX_DIGESTS - len(parts))
@@ -29,7 +33,7 @@ def excuses(failures: Collection[tuple[str, str | Key]]) -> frozenset[str]:
     return _extended(frozenset(map(tag, others)), parts)
 
 
-def excusable(failures: Collection[tuple[str, str | Key]], stages: Iterable[Set[str]]) -> list[tuple[str, str | Key]]:
+def ignorable(failures: Collection[tuple[str, str | Key]], stages: Iterable[Set[str]]) -> list[tuple[str, str | Key]]:
     """The failures of targets and groups that need not halt the next rollout. One unit of the first stage must test it."""
     first: Set[str] = next(filter(None, stages), frozenset())
     all_fail = first <= {unit for unit, _ in failures}
@@ -37,15 +41,15 @@ def excusable(failures: Collection[tuple[str, str | Key]], stages: Iterable[Set[
 
 
 def subject_of(target: Desired | Record) -> str:
-    """The part whose excuse applies to a target. A target that only items share is a part by itself."""
+    """The part that stands for a target on the ignore list. A target that only items share is a part by itself."""
     is_of_items = is_several(target.item) and not is_shared_with_spec(target.item)
     return part_name(target.unit, str(target.key)) if is_of_items else target.part
 
 
-def has_excuse(excused: frozenset[str], name: str | Key) -> bool:
-    """Whether a part, a target or a group is excused."""
+def is_on_ignore_list(ignored: frozenset[str], name: str | Key) -> bool:
+    """Whether a part, a target or a group is ignored."""
     text = str(name)
-    return not excused.isdisjoint((_part_tag(text), _unit_tag(text)) if is_part(text) else (tag(text),))
+    return not ignored.isdisjoint((_part_tag(text), _unit_tag(text)) if is_part(text) else (tag(text),))
 
 
 def _unit_tag(part: str) -> str:
@@ -66,24 +70,24 @@ def _in_turns(names: Iterable[tuple[str, str]], limit: int) -> Iterable[str]:
     return islice(filter(None, in_turns), limit)
 
 
-def with_edited(excused: frozenset[str], before: ItemDigests, after: ItemDigests) -> frozenset[str]:
+def with_edited(ignored: frozenset[str], before: ItemDigests, after: ItemDigests) -> frozenset[str]:
     """Add the parts whose items are new or edited."""
     changed = (key for key, digest in after.items() if before.get(key) != digest)
     edited = (key for key in changed if ItemDigest.parse(before.get(key, "")).version != ItemDigest.parse(after[key]).version)
-    return _extended(excused, {part for part, _ in edited})
+    return _extended(ignored, {part for part, _ in edited})
 
 
-def with_outdated(excused: frozenset[str], records: Iterable[Record], present: ItemDigests) -> frozenset[str]:
+def with_outdated(ignored: frozenset[str], records: Iterable[Record], present: ItemDigests) -> frozenset[str]:
     """Add the parts whose items differ from all their records. They may have been edited while the controller was down."""
     versions = by_part(present)
     outdated: dict[str, bool] = {}
     for record in records:
         if record.item_digest:
             outdated[record.part] = outdated.get(record.part, True) and is_outdated(record, versions.get(record.part, ()))
-    return _extended(excused, {part for part in outdated if outdated[part]})
+    return _extended(ignored, {part for part in outdated if outdated[part]})
 
 
-def witnesses(records: Iterable[Record], present: ItemDigests, *, is_running: bool) -> set[str]:
+def parts_testing_change(records: Iterable[Record], present: ItemDigests, *, is_running: bool) -> set[str]:
     """The parts that test a change: those that had a target before it, or all parts of a group that has none of those."""
     index = PartIndex(part for part, _ in present)
     existed = (record for record in records if (record.baseline if is_running else record.uid))
@@ -92,16 +96,16 @@ def witnesses(records: Iterable[Record], present: ItemDigests, *, is_running: bo
     return {part for part, group in present if part in older or group not in tested}
 
 
-def _extended(excused: frozenset[str], parts: Iterable[str]) -> frozenset[str]:
+def _extended(ignored: frozenset[str], parts: Iterable[str]) -> frozenset[str]:
     """If the list overflows, the units with the most entries each get one entry for all their parts."""
-    added = {_part_tag(part) for part in parts if not has_excuse(excused, part)}
-    if len(excused) + len(added) <= MAX_DIGESTS:
-        return excused | added
+    added = {_part_tag(part) for part in parts if not is_on_ignore_list(ignored, part)}
+    if len(ignored) + len(added) <= MAX_DIGESTS:
+        return ignored | added
 
     by_unit: dict[str, list[str]] = defaultdict(list)
-    for entry in (*sorted(excused), *sorted(added)):
+    for entry in (*sorted(ignored), *sorted(added)):
         by_unit[entry.partition("/")[0]].append(entry)
-    excess = len(excused) + len(added) - MAX_DIGESTS
+    excess = len(ignored) + len(added) - MAX_DIGESTS
     for unit, entries in sorted(by_unit.items(), key=lambda pair: -len(pair[1])):
         if excess > 0 and len(entries) > 1:
             by_unit[unit] = [f"{unit}/"]

@@ -91,7 +91,7 @@ class Digests:
 class Items:
     """Keeps the items of `forEach` from starting or halting a rollout (see `item_sources.py` and `items.py`)."""
 
-    excused: frozenset[str] = frozenset()
+    excused: frozenset[str] = frozenset()  # the ignore list
     item_sources: frozenset[str] = frozenset()
     item_revisions: frozenset[str] = frozenset()
 

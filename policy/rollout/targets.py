@@ -7,7 +7,7 @@ from typing import NamedTuple
 from apis.intent import Deletion, Pace
 from apis.meta import Key
 from apis.reasons import Reason
-from apis.record import SHARED, Change, Record
+from apis.record import SHARED, PendingChange, Record
 from apis.seen import MISSING_TARGET
 from apis.values import value_class
 from policy.kube.contents import grants_access
@@ -80,7 +80,7 @@ def withdrawn_in_waves(record: Record, number: int) -> list[Record]:
     A record without a payload is from a restore. Its target may belong to a Tenant that has left, so a role or a binding is
     removed at once.
     """
-    change = withdrawal(record) or Change(number)
+    change = withdrawal(record) or PendingChange(number)
     prompt = record.policy.rollout is Pace.IMMEDIATE or (not record.payload and grants_access(record.key))
     return [] if prompt or change.number != number else [replace(record, change=change._replace(waves=True))]
 
@@ -195,7 +195,7 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
     )
 
 
-def _without_consent(record: Record) -> Change | None:
+def _without_consent(record: Record) -> PendingChange | None:
     """A target is wanted again, so a later removal needs its own confirmation and its own wait."""
     change = withdrawal(record)
     return record.change if change is None else change._replace(confirmed="", missing="", offered="", heirs=())
@@ -237,7 +237,7 @@ def unready_units(
     problems: Iterable[tuple[str, Reason]],
     delayed: Set[Key],
     may_recover: Callable[[Record], bool],
-    is_excused: Callable[[Record], bool] = lambda _record: False,
+    is_ignored: Callable[[Record], bool] = lambda _record: False,
 ) -> dict[str, Unready]:
     """The units that are not Ready, with the reasons. `problems` are the render problems, by unit.
 
@@ -248,14 +248,14 @@ def unready_units(
     unready: dict[str, Unready] = {}
     for key in leaving:
         record = records[key]
-        if record.reason in done or record.unit == SHARED or is_excused(record):
+        if record.reason in done or record.unit == SHARED or is_ignored(record):
             continue
         if counts(record) or key in delayed:
             unready[record.unit] = Unready.NOT_YET
 
     failed = list(problems)
     for key, record in records.failed.items():
-        if key not in delayed and counts(record) and not is_excused(record):
+        if key not in delayed and counts(record) and not is_ignored(record):
             recovering = record.reason == Reason.UNHEALTHY and may_recover(record)
             failed.append((record.unit, Reason.PROGRESSING if recovering else record.reason))
 

@@ -10,7 +10,7 @@ from apis.copyhold.status import ProcessedItem
 from apis.intent import Creation, Deletion, Pace, Policy, Protection
 from apis.meta import Ref
 from apis.reasons import Reason
-from apis.record import Change, Record
+from apis.record import PendingChange, Record
 from policy.inventory import decode, encode, records_of, status_items
 
 TIME = "2026-01-01T00:00:00Z"
@@ -55,7 +55,7 @@ STORED = {
     "ref": Ref("apps", "v2", "Deployment", "solar", "web"),
     "reason": Reason.FOREIGN,
     "policy": Policy(**STORED_POLICY),
-    "change": Change(**CHANGE),
+    "change": PendingChange(**CHANGE),
 }
 UNSTORED = {"generation"}
 
@@ -63,7 +63,7 @@ RECORDS = {
     "all": Record(**STORED),
     **{name: replace(PLAIN, **{name: value}) for name, value in STORED.items()},
     **{f"policy.{name}": replace(PLAIN, policy=Policy(**{name: value})) for name, value in STORED_POLICY.items()},
-    **{f"change.{name}": replace(PLAIN, change=Change(**{name: value})) for name, value in CHANGE.items()},
+    **{f"change.{name}": replace(PLAIN, change=PendingChange(**{name: value})) for name, value in CHANGE.items()},
 }
 
 
@@ -81,9 +81,9 @@ def through_shard(record):
 def test_each_field_has_an_example_that_is_not_its_default():
     assert {field.name for field in fields(Record) if field.init} == STORED.keys() | UNSTORED
     assert {field.name for field in fields(Policy)} == STORED_POLICY.keys() | UNSTORED_POLICY.keys()
-    assert set(Change._fields) == CHANGE.keys()
+    assert set(PendingChange._fields) == CHANGE.keys()
     assert not asdict(Policy()).items() & UNSTORED_POLICY.items()
-    assert all(record not in (PLAIN, replace(PLAIN, change=Change())) for record in RECORDS.values())
+    assert all(record not in (PLAIN, replace(PLAIN, change=PendingChange())) for record in RECORDS.values())
 
 
 @pytest.mark.parametrize("through", [through_status, through_shard])

@@ -4,7 +4,7 @@ import pytest
 
 from apis.intent import Identity
 from apis.meta import RBAC, Key, Ref
-from apis.record import Change, Record
+from apis.record import PendingChange, Record
 from policy.rbac.permissions import WRITE, Permission, permissions_of, roles_and_bindings
 from policy.rbac.prune_roles import is_prune_role, needs_old_role, with_prune_roles
 
@@ -42,11 +42,11 @@ def test_the_name_of_a_parent_does_not_make_a_prune_role(name):
         ("dropped", {}, "", False),
         ("kept", {"uid": "1"}, "shop", False),
         ("kept", {"uid": "1"}, "blog", True),
-        ("kept", {"uid": "1", "change": Change(1)}, "", False),
+        ("kept", {"uid": "1", "change": PendingChange(1)}, "", False),
         pytest.param(
-            "kept", {"uid": "1", "change": Change(1)}, "shop", True, id="withdrawn, and a tenant can forge the new role"
+            "kept", {"uid": "1", "change": PendingChange(1)}, "shop", True, id="withdrawn, and a tenant can forge the new role"
         ),
-        ("other", {"uid": "1", "change": Change(1)}, "", False),
+        ("other", {"uid": "1", "change": PendingChange(1)}, "", False),
     ],
 )
 def test_a_target_needs_the_old_role_if_it_has_no_other(name, fields, bound_in, needed):

@@ -7,7 +7,7 @@ from apis.kind import Parent
 from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import KEPT
-from manager.apply.change import Change, check_change, only_widens, plan_change, write_change
+from manager.apply.change import ChangeSet, check_change, only_widens, plan_change, write_change
 from manager.apply.following import reconcile
 from manager.apply.roles import final_roles, narrow, needed_roles, wanted_roles
 from manager.apply.session import Forecast, Session
@@ -40,7 +40,7 @@ async def apply_objects(
     options: Options,
     *,
     review: Review = lambda _planned: (),
-    accepted: Change | None = None,
+    accepted: ChangeSet | None = None,
     finish: Callable[[], Awaitable[None]] | None = None,
 ) -> int:
     """Apply these objects, and return the exit code. The warnings of `review` precede the question.
@@ -76,7 +76,7 @@ async def apply_objects(
 
 
 async def _write(
-    session: Session, found: Sequence[Found], options: Options, change: Change, review: Review, *, is_second: bool
+    session: Session, found: Sequence[Found], options: Options, change: ChangeSet, review: Review, *, is_second: bool
 ) -> int:
     with repeatable():
         unwritten: list[str] = []
@@ -104,7 +104,7 @@ async def _write(
     return code
 
 
-async def _lacks_roles(session: Session, change: Change, parent: Parent, options: Options) -> bool:
+async def _lacks_roles(session: Session, change: ChangeSet, parent: Parent, options: Options) -> bool:
     if not change.roles.wanted:
         return False
     try:
@@ -116,13 +116,13 @@ async def _lacks_roles(session: Session, change: Change, parent: Parent, options
         return False
 
 
-def _repaired(change: Change) -> set[Key]:
+def _repaired(change: ChangeSet) -> set[Key]:
     """The parents that get other roles, or for which the plan predicts no failure."""
     failing = {report.parent.ref.key for report in change.forecast.reports if plan_report.exit_code([report]) == 1}
     return {parent.ref.key for parent in change.parents if change.roles.writes or parent.ref.key not in failing}
 
 
-def _show_change(change: Change, final: Objects, *, verbose: bool) -> None:
+def _show_change(change: ChangeSet, final: Objects, *, verbose: bool) -> None:
     roles = change.roles
     show(forecast_lines(change.forecast, verbose=verbose))
     changed = (each for each in change.writes if each.changes and each.key not in roles.wanted)
@@ -136,7 +136,7 @@ def _show_change(change: Change, final: Objects, *, verbose: bool) -> None:
     warn([*change.warnings, *roles.warnings])
 
 
-def _advise(session: Session, change: Change, parent: Parent, outcome: Outcome, *, lacks_roles: bool) -> None:
+def _advise(session: Session, change: ChangeSet, parent: Parent, outcome: Outcome, *, lacks_roles: bool) -> None:
     """Name the next step for a parent that is not Ready."""
     if outcome.needs_tenant:
         say(f"copyhold: ask an administrator to add namespace {parent.namespace} to a Tenant, and run this command again")
@@ -149,7 +149,7 @@ def _advise(session: Session, change: Change, parent: Parent, outcome: Outcome, 
         say(f"copyhold: note: {parent} keeps its earlier permissions until this command finds it Ready")
 
 
-async def _narrow(session: Session, change: Change, parent: Parent, options: Options) -> None:
+async def _narrow(session: Session, change: ChangeSet, parent: Parent, options: Options) -> None:
     warnings: list[str] = []
     revoked = await narrow(session, parent, RoleScope(options.scope), change.roles.interim, warnings, force=options.force)
     show(grant_lines("revoked", revoked, verbose=options.verbose))

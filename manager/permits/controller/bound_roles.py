@@ -15,7 +15,7 @@ from manager.reconcile.rendering.sources import Source
 from manager.reconcile.state import ParentState
 from policy.permits.roles import ROLES, Role, RoleKey, role_status
 from policy.permits.schedule import ending, seconds_left
-from policy.permits.transition import Change
+from policy.permits.transition import StatusChange
 from policy.permits.widening import widen
 from policy.plan.decide import Owner
 
@@ -27,7 +27,7 @@ CHECK_SECONDS = 3.0
 CHECK_RETRY_DELAY = 10.0
 
 
-async def check_roles(ctx: ReconcileContext, state: ParentState, status: Manifest) -> Change | None:
+async def check_roles(ctx: ReconcileContext, state: ParentState, status: Manifest) -> StatusChange | None:
     """The status with the permissions that the permit has gained. None if the check must be repeated."""
     digests = {
         RoleKey(role["kind"], role.get("namespace", ""), role["name"]): role.get("rulesDigest")
@@ -37,12 +37,12 @@ async def check_roles(ctx: ReconcileContext, state: ParentState, status: Manifes
     state.set_sources(Source(RBAC_RESOURCES[key.kind], key.namespace, key.name, "") for key in digests)
     permit, now = state.parent, ctx.clock.now()
     if not state.records or ending(permit.object, now):
-        return Change(status)
+        return StatusChange(status)
     try:
         async with asyncio.timeout(min(CHECK_SECONDS, seconds_left(permit.object, now) or CHECK_SECONDS)):
             changed = [str(key) for key, digest in digests.items() if await _has_changed(ctx.cluster, key, digest)]
             if not changed:
-                return Change(status)
+                return StatusChange(status)
             runner = Owner(permit.manager, permit.uid, next(iter(state.records.values())).account, temporary=True)
             targets = [_with_live_rules(target) for group in status["request"]["resources"] for target in group["targets"]]
             current, _ = await resolve(ctx.cluster, targets, actor_for(runner))

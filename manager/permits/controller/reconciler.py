@@ -43,7 +43,7 @@ from policy.permits.remains import needs_search
 from policy.permits.restore import is_copy
 from policy.permits.schedule import Action, Due, due, ending, is_old_denial, phase_of, with_active
 from policy.permits.trail import append, end_entry, head
-from policy.permits.transition import Change, Transition
+from policy.permits.transition import StatusChange, Transition
 from policy.permits.waiting import while_waiting
 from policy.tenancy import terminating
 
@@ -108,7 +108,7 @@ async def verification_errors(permits: Permits, permit: Manifest) -> str:
 
 async def requested_change(
     keyring: Keyring, permit: Parent, now: datetime, template_of: TemplateOf | None = None
-) -> Change | None:
+) -> StatusChange | None:
     """The transition that a user has requested with the annotation, if its signature is valid. An approval reads the template."""
     request = annotation.pending(permit.object)
     if request is None:

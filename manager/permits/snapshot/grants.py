@@ -16,7 +16,7 @@ from manager.kube.interfaces import Actor, ClusterReader
 from manager.kube.resources import RBAC_RESOURCES
 from policy.permits.bindings import RbacObjects, resolve_bindings, rows
 from policy.permits.grants import ANYBODY, sort_grants, unresolved
-from policy.permits.indirect_grants import display_name, indirect_grants, needs_live, otherwise
+from policy.permits.indirect_grants import display_name, indirect_grants, needs_live, unresolved_grant
 from policy.permits.roles import ROLES, Binding, Role, RoleKey, laid_over, role_status
 
 MOST_ROLES: Final = 100
@@ -61,9 +61,9 @@ async def _snapshot_rbac(reader: ClusterReader, targets: Sequence[Manifest], act
 
 async def _target_rbac(reader: ClusterReader, target: Manifest, actor: Actor | None) -> RbacObjects:
     ref = Ref.of(target)
-    told = otherwise(target)
-    if told is not None:
-        return RbacObjects(rows=(told,))
+    row = unresolved_grant(target)
+    if row is not None:
+        return RbacObjects(rows=(row,))
     try:
         if ref.group == RBAC:
             live = await reader.get(RBAC_RESOURCES[ref.kind], ref.namespace, ref.name)

@@ -38,7 +38,7 @@ from policy.permits.extension import start_of
 from policy.permits.lifecycle import apply_request
 from policy.permits.overlap import overlap_warnings
 from policy.permits.trail import Sign, append, seal_text
-from policy.permits.transition import Change
+from policy.permits.transition import StatusChange
 from policy.platforms import NO_PRESET, Preset
 
 REASONS = {400: "BadRequest", 403: "Forbidden", 409: "Conflict", 422: "Invalid"}
@@ -180,13 +180,13 @@ class PermitAdmission:
             return False
         return True
 
-    async def _apply(self, permit: Manifest, wanted: Any, actor: Manifest, now: datetime) -> Change:
+    async def _apply(self, permit: Manifest, wanted: Any, actor: Manifest, now: datetime) -> StatusChange:
         """Only an approval reads the template: ending a permit must not depend on it."""
         approves = isinstance(wanted, dict) and wanted.get("phase") == Phase.APPROVED
         present = await present_spec(self._template_of, permit) if approves else None
         return await asyncio.to_thread(apply_request, permit, wanted, actor, now, present)
 
-    async def _warnings(self, permit: Manifest, change: Change) -> list[str]:
+    async def _warnings(self, permit: Manifest, change: StatusChange) -> list[str]:
         if change.step is not None and change.step.type == Phase.EXPIRED:
             return await self._overlap_warnings(permit | {"status": change.status})
         return [change.warning] if change.warning else []

@@ -6,7 +6,7 @@ from dataclasses import replace
 from apis.meta import Key
 from apis.parts import digest_of_item, listed_digests
 from apis.reasons import Reason
-from apis.record import Change, Record
+from apis.record import PendingChange, Record
 from manager.reconcile.planning.observe import observe_records
 from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planning.unresolved import is_known
@@ -61,7 +61,7 @@ def _rendered(item: Item, renderings: Sequence[Desired]) -> Decision:
 def _dropped(item: Item, record: Record, replacing: Mapping[str, set[str]]) -> Decision:
     """A person stays until the binding exists that replaces this one."""
     named = _union(replacing.get(digest, ()) for digest in listed_digests(record.item) or replacing)
-    return with_change(Decision(replace(item, named=named), Verb.REMOVE, Reason.INVALID), Change(waves=True))
+    return with_change(Decision(replace(item, named=named), Verb.REMOVE, Reason.INVALID), PendingChange(waves=True))
 
 
 def _union(names: Iterable[Iterable[str]]) -> frozenset[str]:

@@ -9,7 +9,7 @@ from apis.intent import Intent
 from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import Reason
-from apis.record import SHARED, Change, Record
+from apis.record import SHARED, PendingChange, Record
 from manager.common.logs import logger
 from manager.common.plan_memory import PlanMemory
 from manager.reconcile.actions.outcome import Stopped, never
@@ -141,7 +141,7 @@ async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -
 
 def _unnumbered(state: ParentState, removal: Decision) -> Decision:
     """Only the plan that also applies a change numbers its removals."""
-    stored = withdrawal(state.records.get(removal.key)) or Change()
+    stored = withdrawal(state.records.get(removal.key)) or PendingChange()
     return with_change(removal, (withdrawal(removal.item.record) or stored)._replace(number=stored.number))
 
 

@@ -19,7 +19,15 @@ from policy.plan.groups import content_digest
 from policy.record_index import RecordIndex
 from policy.rollout.findings import Findings, Planned
 from policy.rollout.item_sources import ItemSources
-from policy.rollout.items import excusable, excuses, has_excuse, subject_of, with_edited, with_outdated, witnesses
+from policy.rollout.items import (
+    ignorable,
+    ignore_list,
+    is_on_ignore_list,
+    parts_testing_change,
+    subject_of,
+    with_edited,
+    with_outdated,
+)
 from policy.rollout.parts import Items
 from policy.rollout.targets import is_broken, is_refused, is_withdrawn_by_item, lacks_manifest
 from policy.ssa.payload import digest_of
@@ -31,11 +39,11 @@ class Survey(Findings):
 
     def __init__(self, intent: Intent, spec: Rollout, items: Items, previous: "Survey | None" = None) -> None:
         super().__init__(intent, spec)
-        self._excused = items.excused
+        self._ignored = items.excused
         self._earlier_items = previous._item_digests if previous else None  # of the same rollout and spec
         self._item_digests: dict[tuple[str, str], str] = {}
-        self._witnesses: set[str] = set()
-        self._witness_index = PartIndex(())
+        self._testing_parts: set[str] = set()
+        self._testing_index = PartIndex(())
         self._selections = selection_digests(intent)
         self._item_sources = ItemSources(items)
         self._item_groups = {path: content_digest(group) for path, group in self._specs.items() if group.for_each}
@@ -49,7 +57,7 @@ class Survey(Findings):
     @property
     def items(self) -> Items:
         """`Progress.items`."""
-        return self._item_sources.stored(self._excused)
+        return self._item_sources.stored(self._ignored)
 
     async def admits(self, parent: Parent, proposal: Proposal, reads: Reads) -> bool:
         """Whether a plan has the inputs that the survey first saw. A plan from other inputs would bypass the waves."""
@@ -78,10 +86,10 @@ class Survey(Findings):
         await self.admits(parent, proposal, reads)
         self._item_digests |= proposal.item_digests
         if self._earlier_items is not None:
-            self._excused = with_edited(self._excused, self._earlier_items, proposal.item_digests)
+            self._ignored = with_edited(self._ignored, self._earlier_items, proposal.item_digests)
         elif self._item_groups:
             records = (each.item.record for each in proposal.plan.decisions if each.item.record)
-            self._excused = with_outdated(self._excused, records, proposal.item_digests)
+            self._ignored = with_outdated(self._ignored, records, proposal.item_digests)
         self.note(self.planned(proposal))
         self._account = proposal.plan.owner.account
         self._is_complete &= not proposal.problems
@@ -91,8 +99,8 @@ class Survey(Findings):
     def conclude(self, records: RecordIndex, *, is_running: bool) -> None:
         """Compute the results, after all units are planned. A rollout `is_running` if its records have their baselines."""
         if self._item_digests:
-            self._witnesses = witnesses(records.values(), self._item_digests, is_running=is_running)
-            self._witness_index = PartIndex(self._witnesses)
+            self._testing_parts = parts_testing_change(records.values(), self._item_digests, is_running=is_running)
+            self._testing_index = PartIndex(self._testing_parts)
 
         sources: dict[str, set[tuple[str, str]]] = defaultdict(set)
         for source, readers in self._readers.items():
@@ -113,23 +121,23 @@ class Survey(Findings):
         """Whether the groups are unchanged since this survey."""
         return intent.groups == self._intent.groups
 
-    def excuse_edited(self, proposal: Proposal) -> None:
+    def ignore_edited(self, proposal: Proposal) -> None:
         """If an item that is new or edited since the survey fails, that says nothing about the rollout."""
-        self._excused = with_edited(self._excused, self._item_digests, proposal.item_digests)
+        self._ignored = with_edited(self._ignored, self._item_digests, proposal.item_digests)
 
-    def excuses_for(self, problems: Collection[UnitProblem], records: RecordIndex) -> frozenset[str]:
+    def ignore_list_for(self, problems: Collection[UnitProblem], records: RecordIndex) -> frozenset[str]:
         """`Items.excused` for the failures between two rollouts."""
         in_waves = [problem for problem in problems if not self.is_immediate(problem.group.path)]
         broken = failing_units(in_waves, filter(is_broken, records.failed.values()))
-        return excuses([*failing_objects(problems, records), *excusable(broken, self.fleet.members.values())])
+        return ignore_list([*failing_objects(problems, records), *ignorable(broken, self.fleet.members.values())])
 
-    def excuse(self, excused: frozenset[str]) -> None:
-        """Add excuses."""
-        self._excused |= excused
+    def ignore(self, ignored: frozenset[str]) -> None:
+        """Add entries to the ignore list."""
+        self._ignored |= ignored
 
     def failed_before(self, failure: Record | UnitProblem) -> bool:
         """Whether a target or a group was failing in its unit when the rollout began."""
-        return self._excuses(failure.key if isinstance(failure, Record) else _group_in_unit(failure))
+        return self._ignores(failure.key if isinstance(failure, Record) else _group_in_unit(failure))
 
     def finish(self) -> None:
         """Free the memory when the rollout is complete."""
@@ -145,9 +153,9 @@ class Survey(Findings):
         """The parts of a proposal that a rollout needs."""
         served = served_labels(self._intent, proposal.rendered, proposal.tenancy) if proposal.tenancy else {}
         plan = proposal.plan
-        if self._excused:
+        if self._ignored:
             plan = plan.having(
-                each for each in plan.decisions if each.item.known or not self._excuses(each.source.part, each.key)
+                each for each in plan.decisions if each.item.known or not self._ignores(each.source.part, each.key)
             )
         recorded = {record.part for each in plan.decisions if (record := each.item.record)} if proposal.problems else ()
         problems = (problem for problem in proposal.problems if self.can_halt(problem, recorded))
@@ -155,11 +163,11 @@ class Survey(Findings):
 
     def can_halt(self, problem: UnitProblem, recorded_parts: Container[str]) -> bool:
         """An item that had failed before, or has never had a target, says nothing about a change."""
-        if self._excuses(_subject(problem)):
+        if self._ignores(_subject(problem)):
             return False
         return not problem.item or problem.part in recorded_parts
 
-    def is_excused(self, record: Record, leaving: Container[Key]) -> bool:
+    def is_ignored(self, record: Record, leaving: Container[Key]) -> bool:
         """Whether a target is kept or refused because of its item. An applied target that is unhealthy always counts."""
         is_leaving = record.key in leaving
         if is_leaving and (is_withdrawn_by_item(record) or (record.ok and is_several(record.item))):
@@ -168,7 +176,7 @@ class Survey(Findings):
             return True
         if not is_leaving and not lacks_manifest(record):
             return False
-        if self._excuses(subject_of(record)):
+        if self._ignores(subject_of(record)):
             return True
         may_be_deselected = is_leaving and ItemDigest.parse(record.item_digest).selection not in self._selections
         return not may_be_deselected and not self._tests_change(record)
@@ -177,13 +185,13 @@ class Survey(Findings):
         """Whether the spec renders a target, or an item that its team has not created, edited or deleted."""
         if not record.item_digest or is_shared_with_spec(record.item):
             return True
-        return any(part in self._witnesses and not self._excuses(part) for part in self._witness_index.possible(record))
+        return any(part in self._testing_parts and not self._ignores(part) for part in self._testing_index.possible(record))
 
     def _has_target(self, part: str) -> bool:
         return any(self._records[key].uid for key in self._records.of((part,)))
 
-    def _excuses(self, *names: str | Key) -> bool:
-        return bool(self._excused) and any(has_excuse(self._excused, name) for name in names)
+    def _ignores(self, *names: str | Key) -> bool:
+        return bool(self._ignored) and any(is_on_ignore_list(self._ignored, name) for name in names)
 
 
 def failing_objects(problems: Iterable[UnitProblem], records: RecordIndex) -> list[tuple[str, str | Key]]:

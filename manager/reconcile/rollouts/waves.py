@@ -28,7 +28,7 @@ from policy.rollout.advance import Evidence, advance, next_check, passes, time_l
 from policy.rollout.baseline import with_baseline, with_rosters, without_baseline
 from policy.rollout.blocked import AccessWaves
 from policy.rollout.history import with_cause, with_result
-from policy.rollout.items import excuses, has_excuse
+from policy.rollout.items import ignore_list, is_on_ignore_list
 from policy.rollout.messages import events, wave_event
 from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from policy.rollout.revision import begin, is_deferred, is_starving
@@ -82,13 +82,13 @@ class Waves:
         continued = None
         problems = list(state.last_plan.all_problems())
         if stored.phase is Phase.COMPLETE:
-            stored = _excusing(stored, stored.items.excused or excuses(failing_objects(problems, state.records)))
+            stored = _with_ignore_list(stored, stored.items.excused or ignore_list(failing_objects(problems, state.records)))
         elif previous and previous.is_of(intent):
             continued = previous
         elif previous:  # an edited item that works must test the next edit of the spec
             failing = failing_objects(problems, state.records) + failing_units(problems, state.records.failed.values())
-            still_failing = [(unit, name) for unit, name in failing if has_excuse(stored.items.excused, name)]
-            stored = _excusing(stored, excuses(still_failing))
+            still_failing = [(unit, name) for unit, name in failing if is_on_ignore_list(stored.items.excused, name)]
+            stored = _with_ignore_list(stored, ignore_list(still_failing))
         self._fresh = self._fresh or not stored.digests.revision
         survey = await self._survey(intent, intent.rollout, self.reads, stored, continued)
         superseded = False
@@ -105,7 +105,7 @@ class Waves:
                 superseded = True
 
         if stored.phase is Phase.COMPLETE:
-            survey.excuse(survey.excuses_for(problems, state.records))
+            survey.ignore(survey.ignore_list_for(problems, state.records))
         withdrawn = survey.withdrawn(stored)
         state.put_all({record.key: record for record in withdrawn})
         progress = survey.with_others(begin(stored, survey.fleet, found, self._requests, superseded=superseded))
@@ -213,7 +213,7 @@ class Waves:
         survey = rollout.survey
         tenants = proposal.selection.tenants or (proposal.tenancy.tenants if proposal.tenancy else ())
         if rollout.progress.phase is not Phase.COMPLETE:
-            survey.excuse_edited(proposal)
+            survey.ignore_edited(proposal)
         survey.follow(survey.planned(proposal), units)
         groups = survey.changing(rollout.progress)
         progress = rollout.progress
@@ -269,7 +269,7 @@ class Waves:
         after = with_result(survey.with_halt(after, state.records, problems), ctx.clock.now())
         after = replace(after, items=survey.items)
         if after.phase is Phase.COMPLETE:
-            after = _excusing(after, survey.excuses_for(list(state.last_plan.all_problems()), state.records))
+            after = _with_ignore_list(after, survey.ignore_list_for(list(state.last_plan.all_problems()), state.records))
         await self._update_baselines(before, after)
         rollout.progress = after
         await save()
@@ -315,11 +315,11 @@ class Waves:
         leaving = state.leaving
         cannot_prune = {failure.unit for failure in state.last_plan.all_problems() if _failed_before(rollout, failure)}
 
-        def is_excused(record: Record) -> bool:
+        def is_ignored(record: Record) -> bool:
             is_left_over = record.unit in cannot_prune and not rollout.survey.is_rendered(record)
-            return is_left_over or _failed_before(rollout, record) or rollout.survey.is_excused(record, leaving)
+            return is_left_over or _failed_before(rollout, record) or rollout.survey.is_ignored(record, leaving)
 
-        unready = unready_units(state.records, leaving, problems, state.retries.unwanted.keys(), may_recover, is_excused)
+        unready = unready_units(state.records, leaving, problems, state.retries.unwanted.keys(), may_recover, is_ignored)
         current = progress.position.current
         if not state.health or not current:
             return Evidence(unready)
@@ -349,12 +349,12 @@ class Waves:
 
 
 def _failed_before(rollout: RolloutState, failure: Record | UnitProblem) -> bool:
-    """A complete rollout keeps reporting its own failures. Their excuses are for the next one."""
+    """A complete rollout keeps reporting its own failures. Only the next one ignores them."""
     return rollout.progress.phase is not Phase.COMPLETE and rollout.survey.failed_before(failure)
 
 
-def _excusing(progress: Progress, excused: frozenset[str]) -> Progress:
-    return replace(progress, items=replace(progress.items, excused=excused))
+def _with_ignore_list(progress: Progress, ignored: frozenset[str]) -> Progress:
+    return replace(progress, items=replace(progress.items, excused=ignored))
 
 
 def progress_of(state: ParentState) -> Progress | None:

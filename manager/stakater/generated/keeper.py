@@ -36,7 +36,7 @@ from policy.ssa.ownership import may_exist, observe
 from policy.ssa.paths import parse
 from policy.stakater.generated.added_keys import AddedKeys
 from policy.stakater.generated.changes import (
-    Change,
+    BasisChange,
     KeptFields,
     after_context_change,
     after_edit,
@@ -112,7 +112,7 @@ class Keeper:
             return replace(await self._update(source, stored, own), chart=source.chart, archive=source.archive)
         if stored is not None and stored.chart == source.chart:
             basis = await self._basis(replace(source, archive=stored.archive), stored.basis)
-            if change_of(stored.basis, basis) in (Change.NONE, Change.CAPABILITIES):
+            if change_of(stored.basis, basis) in (BasisChange.NONE, BasisChange.CAPABILITIES):
                 return stored
         raise RepositoryUnreachable(source.outage)
 
@@ -125,14 +125,14 @@ class Keeper:
             return await self._lane.run(without_stored, new, await own.among(new.objects), own.namespace) if keeps else new
 
         match change_of(stored.basis, basis):
-            case Change.NONE:
+            case BasisChange.NONE:
                 return stored
-            case Change.CAPABILITIES if await _ignores_capabilities(source, stored, basis, own, self._lane):
+            case BasisChange.CAPABILITIES if await _ignores_capabilities(source, stored, basis, own, self._lane):
                 return replace(stored, basis=basis)
-            case Change.ROTATION:
+            case BasisChange.ROTATION:
                 new = await self._render(source, basis, own, looks_up=False)
                 return await self._lane.run(after_rotation, stored, new, await own.among(new.objects), self.kept, own.namespace)
-            case Change.EDIT:
+            case BasisChange.EDIT:
                 new = await self._render(source, basis, own)
                 live = await own.among(new.objects + stored.objects)
                 return await self._lane.run(after_edit, stored, new, live, self.kept, own.namespace)

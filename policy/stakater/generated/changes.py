@@ -27,7 +27,7 @@ from policy.stakater.generated.fields import (
 from policy.stakater.generated.stored import Basis, StoredRendering
 
 
-class Change(Enum):
+class BasisChange(Enum):
     """What has changed since the stored rendering."""
 
     NONE = auto()
@@ -37,15 +37,15 @@ class Change(Enum):
     ROTATION = auto()
 
 
-def change_of(stored: Basis, basis: Basis) -> Change:
+def change_of(stored: Basis, basis: Basis) -> BasisChange:
     """The most far-reaching difference between two bases."""
     if basis.rotation != stored.rotation:
-        return Change.ROTATION
+        return BasisChange.ROTATION
     if basis.inputs != stored.inputs or _returns_to_live_values(stored, basis):
-        return Change.EDIT
+        return BasisChange.EDIT
     if basis.context is None or replace(basis, capabilities=stored.capabilities) != stored:
-        return Change.CONTEXT
-    return Change.NONE if basis == stored else Change.CAPABILITIES
+        return BasisChange.CONTEXT
+    return BasisChange.NONE if basis == stored else BasisChange.CAPABILITIES
 
 
 def _returns_to_live_values(stored: Basis, basis: Basis) -> bool:

@@ -10,7 +10,7 @@ from apis.kind import Parent, find
 from apis.meta import FINALIZER, Key, Manifest, Ref
 from apis.problems import Blocked, Gone, Stale, Unavailable
 from apis.reasons import Reason
-from apis.record import Change, Record
+from apis.record import PendingChange, Record
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.reconcile.storage.inventory import Inventory, merge_patch, sweep
@@ -98,7 +98,7 @@ async def test_shards_are_written_before_the_status_that_counts_them():
 async def test_no_crash_leaves_a_change_without_the_withdrawals_of_its_save(monkeypatch):
     records = many(1_500)
     objects, memory = await written(records)
-    changes = {"cm-0": Change(1), "cm-1": Change(1, 1, "new")}
+    changes = {"cm-0": PendingChange(1), "cm-1": PendingChange(1, 1, "new")}
     after = {key: replace(each, change=changes.get(key.name)) for key, each in records.items()}
     store_shard, states = objects.replace, []
 
@@ -116,8 +116,8 @@ async def test_no_crash_leaves_a_change_without_the_withdrawals_of_its_save(monk
 async def test_a_shard_with_only_withdrawals_is_written_once(monkeypatch):
     records = many(1_500)
     objects, memory = await written(records)
-    after = {key: replace(each, change=Change(1)) for key, each in records.items()}
-    after[min(after)] = replace(after[min(after)], change=Change(1, 1, "new"))
+    after = {key: replace(each, change=PendingChange(1)) for key, each in records.items()}
+    after[min(after)] = replace(after[min(after)], change=PendingChange(1, 1, "new"))
     monkeypatch.setattr(objects, "replace", writing := AsyncMock(wraps=objects.replace))
     await memory.write(after, {})
     assert writing.call_count == len(objects.objects(RECORDS)) + 1

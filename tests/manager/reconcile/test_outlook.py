@@ -8,7 +8,7 @@ import pytest
 
 from apis.problems import Invalid, Unavailable
 from apis.reasons import Reason
-from apis.record import Change
+from apis.record import PendingChange
 from manager.common.plan_memory import PlanMemory
 from manager.reconcile.interruption import Interruption
 from manager.reconcile.pruning import outlook
@@ -319,6 +319,6 @@ async def test_shared_removals_are_compared_with_the_items_of_all_batches(monkey
 
 
 def test_a_forecast_keeps_the_cause_of_a_removal_but_not_its_number():
-    planned = record(BINDING, change=Change(7, follows=True))
+    planned = record(BINDING, change=PendingChange(7, follows=True))
     removal = Decision(Item(BINDING.key, None, None, planned), Verb.REMOVE, Reason.DELETING)
-    assert outlook._unnumbered(Mock(records={}), removal).item.record.change == Change(follows=True)
+    assert outlook._unnumbered(Mock(records={}), removal).item.record.change == PendingChange(follows=True)

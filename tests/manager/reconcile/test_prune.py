@@ -8,7 +8,7 @@ import pytest
 from apis.meta import CONFIRM_PRUNE, FINALIZER, MANAGED
 from apis.problems import Unavailable
 from apis.reasons import Reason
-from apis.record import Change
+from apis.record import PendingChange
 from manager.reconcile.pruning.prune import OUTDATED_DELAY, poll_removals, prune, prune_all, record_choices, remaining_bindings
 from manager.reconcile.state import WHOLE
 from policy.removal.confirmations import delays, is_confirmed
@@ -72,7 +72,7 @@ async def test_a_binding_that_cannot_be_deleted_loses_its_people(scene):
 @pytest.mark.parametrize(("waited", "after"), [(0, 120), (100, 20), (119.5, OUTDATED_DELAY)])
 async def test_data_whose_source_may_return_is_requeued_for_the_end_of_its_wait(scene, waited, after):
     plan = scene.removal(MAP)
-    plan = plan.having((*plan.decisions, *scene.removal(DATABASE, change=Change(missing=ENDED)).decisions))
+    plan = plan.having((*plan.decisions, *scene.removal(DATABASE, change=PendingChange(missing=ENDED)).decisions))
     scene.now += timedelta(seconds=waited)
     result = await prune(scene.ctx, await state_for(scene, plan), plan, save_nothing, NO_APPLIES)
     assert (scene.cluster.log, result.after) == (["delete configmaps settings"], {"solar-dev": after})

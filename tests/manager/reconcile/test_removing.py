@@ -8,7 +8,7 @@ from apis.intent import WriteOptions
 from apis.meta import LISTS_PREFIX, ORPHANED, OVERRIDDEN_PREFIX, PARENT_PREFIX
 from apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Rejected, Stale
 from apis.reasons import Reason
-from apis.record import Change
+from apis.record import PendingChange
 from apis.stakater.marks import DELETION_POLICY, OUTPUT_FINALIZER
 from manager.reconcile.actions.applying import _undo
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
@@ -209,14 +209,14 @@ async def test_recreate_waits_for_the_finalizers_of_the_old_object(scene):
         await recreate(scene, want(recreate=True), finalizers=["example.com/keep"])
 
 
-@pytest.mark.parametrize("change", [None, Change(1), Change(confirmed=Reason.REPLACEMENT_PENDING)])
+@pytest.mark.parametrize("change", [None, PendingChange(1), PendingChange(confirmed=Reason.REPLACEMENT_PENDING)])
 async def test_recreate_deletes_data_only_after_its_own_confirmation(scene, change):
     claim = want(kind="PersistentVolumeClaim", recreate=True)
     with pytest.raises(Invalid, match="spec cannot be changed") as raised:
         await recreate(scene, claim, change=change)
     assert raised.value.reason == Reason.RECREATE_BLOCKED
     assert scene.read(claim)
-    assert await recreate(scene, claim, change=Change(confirmed=Reason.RECREATE_BLOCKED))
+    assert await recreate(scene, claim, change=PendingChange(confirmed=Reason.RECREATE_BLOCKED))
 
 
 async def test_a_stateful_set_that_keeps_its_claims_is_recreated_without_a_confirmation(scene):

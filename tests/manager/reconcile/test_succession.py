@@ -4,13 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from apis.record import Change
+from apis.record import PendingChange
 from manager.reconcile.planning.succession import with_succession
 from tests.support.build import ME, OTHER, hold, item, live, parent, record, want
 from tests.support.pruning import MAP, NOW, permit
 from tests.support.removals import BROKEN, RemovalScene
 
-OFFERED = record(change=Change(heirs=(ME,)))
+OFFERED = record(change=PendingChange(heirs=(ME,)))
 FIRST = hold("first", kind="resourcepermit")
 
 
@@ -27,7 +27,7 @@ def scene(monkeypatch):
         pytest.param(MAP, ["third"], [OFFERED], False, id="not in the status"),
         pytest.param(MAP, [ME], [], False, id="not recorded"),
         pytest.param(MAP, [ME], [record()], False, id="not withdrawn"),
-        pytest.param(MAP, [ME], [record(change=Change(heirs=("third",)))], False, id="offered to another parent"),
+        pytest.param(MAP, [ME], [record(change=PendingChange(heirs=("third",)))], False, id="offered to another parent"),
     ],
 )
 async def test_a_target_is_offered_only_to_the_heir_that_its_record_names(scene, desired, heirs, records, offered):

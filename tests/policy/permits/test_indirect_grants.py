@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 
 from apis.meta import Manifest
-from policy.permits.indirect_grants import IndirectGrant, indirect_grants, needs_live, otherwise
+from policy.permits.indirect_grants import IndirectGrant, indirect_grants, needs_live, unresolved_grant
 from tests.support.api import ref
 
 PLACE = "solar"
@@ -74,7 +74,7 @@ def test_other_kind_grants_every_service_account_that_it_names() -> None:
     wanted = target("example.com/v1", "Pipeline", spec=spec)
     assert not needs_live(wanted)
     assert [one.name for one in indirect_grants(wanted, None)] == ["builder", "robot"]
-    assert otherwise(wanted) is None
+    assert unresolved_grant(wanted) is None
 
 
 def test_token_secret_grants_its_service_account() -> None:
@@ -111,7 +111,7 @@ def test_service_account_is_also_matched_by_its_groups() -> None:
     ],
 )
 def test_kind_with_its_own_access_mechanism_is_unresolved(api: str, kind: str, fields: Any) -> None:
-    row = otherwise(target(api, kind, **fields))
+    row = unresolved_grant(target(api, kind, **fields))
     assert row is not None
     assert row["subject"] == "*"
     assert row["unresolved"].startswith(f"{kind}: ")
@@ -132,4 +132,4 @@ def test_kind_with_its_own_access_mechanism_is_unresolved(api: str, kind: str, f
     ],
 )
 def test_other_kinds_are_not_unresolved(api: str, kind: str) -> None:
-    assert otherwise(target(api, kind)) is None
+    assert unresolved_grant(target(api, kind)) is None

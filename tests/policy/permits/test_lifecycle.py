@@ -12,7 +12,7 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.permits.actors import SYSTEM
 from policy.permits.errors import Refused
-from policy.permits.lifecycle import TRANSITIONS, Change, apply_request
+from policy.permits.lifecycle import TRANSITIONS, StatusChange, apply_request
 from tests.policy.permits.build import (
     ALICE,
     BOT,
@@ -60,7 +60,7 @@ TABLE: dict[tuple[Phase | None, Phase], str] = {
 }
 
 
-def outcome(status: Manifest, wanted: Manifest, actor: Manifest) -> tuple[str, Change | None]:
+def outcome(status: Manifest, wanted: Manifest, actor: Manifest) -> tuple[str, StatusChange | None]:
     """The reason of the transition, or the refusal."""
     try:
         change = apply_request(permit(status), wanted, actor, NOW)
@@ -88,7 +88,7 @@ def test_every_request_in_every_phase_has_the_result_in_the_table(phase: Phase |
 @pytest.mark.parametrize("phase", PHASES, ids=str)
 def test_the_same_status_changes_nothing(phase: Phase | None) -> None:
     status = in_phase(phase)
-    assert apply_request(permit(status), copy.deepcopy(status), SUE, NOW) == Change(status)
+    assert apply_request(permit(status), copy.deepcopy(status), SUE, NOW) == StatusChange(status)
 
 
 # Ending, activating, limits.

@@ -7,7 +7,7 @@ import pytest
 
 from apis.meta import RBAC
 from apis.reasons import Reason
-from apis.record import Change
+from apis.record import PendingChange
 from policy.plan.decide import decide
 from policy.plan.subjects import Person, Replacements, Subjects, names_in, removable_by_controller, subjects_of
 from policy.record_index import RecordIndex
@@ -24,7 +24,7 @@ def binding(*people, name="team", **fields):
     return want(name, kind="RoleBinding", api=f"{RBAC}/v1", body={"subjects": [person._asdict() for person in people]}, **fields)
 
 
-OLD = record(binding(), change=Change(5, offered=ENDED))
+OLD = record(binding(), change=PendingChange(5, offered=ENDED))
 
 
 def rule(recorded=OLD, **facts):
@@ -63,9 +63,9 @@ def test_an_invalid_manifest_does_not_withdraw_the_people_that_it_names(subjects
         (binding(ALICE, name="new", namespace=""), None, True),
         (binding(ALICE, name="new", namespace="other"), None, False),
         (binding(BOB, name="new"), None, False),
-        (binding(ALICE, name="new"), {"uid": "", "change": Change(5, 5, "p")}, True),
-        (binding(ALICE, name="new"), {"uid": "", "change": Change(5, 4, "p")}, False),
-        (binding(ALICE, name="new"), {"change": Change(5, 5, "p")}, False),
+        (binding(ALICE, name="new"), {"uid": "", "change": PendingChange(5, 5, "p")}, True),
+        (binding(ALICE, name="new"), {"uid": "", "change": PendingChange(5, 4, "p")}, False),
+        (binding(ALICE, name="new"), {"change": PendingChange(5, 5, "p")}, False),
     ],
 )
 def test_only_a_new_binding_of_the_same_person_is_a_replacement(new, fields, replaces):
@@ -178,7 +178,7 @@ def test_access_that_remains_is_reported_with_its_reason_and_its_remedy(decided,
     assert remedy in waiting.message
 
 
-@pytest.mark.parametrize("change", [None, Change(5)])
+@pytest.mark.parametrize("change", [None, PendingChange(5)])
 def test_access_does_not_wait_for_a_handover_without_a_start_time(change):
     unfinished = Unfinished(decision(), Reason.HANDOVER_PENDING)
     assert rule(replace(OLD, change=change)).judge(unfinished, Subjects(frozenset({ALICE}))) == Verdict({ALICE})

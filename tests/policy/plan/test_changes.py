@@ -6,7 +6,7 @@ import pytest
 
 from apis.intent import Deletion, GroupRef, Pace
 from apis.reasons import Reason
-from apis.record import Change
+from apis.record import PendingChange
 from policy.plan.changes import is_replaced, numbered, stamped
 from policy.plan.decide import Decision, Verb, decide
 from policy.plan.order import Plan
@@ -75,11 +75,11 @@ def test_a_change_to_orphan_is_recorded_although_the_apply_has_failed(deletion):
     [("true", Verb.CREATE, "", 3), ("true", Verb.SKIP, "u1", 3), ("true", Verb.APPLY, "u1", 5), (None, Verb.CREATE, "", 5)],
 )
 def test_generated_values_are_a_new_change_only_if_they_update_an_object(condition, verb, uid, number):
-    failed = record(uid=uid, ok=False, payload="old", change=Change(3, 3, "earlier"))
+    failed = record(uid=uid, ok=False, payload="old", change=PendingChange(3, 3, "earlier"))
     decision = Decision(item(want(condition=condition), None, failed), verb, Reason.CHANGED)
     assert stamped(decision, failed, FIFTH).change.number == number
 
 
 def test_a_failed_removal_keeps_its_change():
-    failed = record(ok=False, change=Change(3))
+    failed = record(ok=False, change=PendingChange(3))
     assert stamped(decide(item(None, live(hold()), failed), OWNER), failed, FIFTH) == failed

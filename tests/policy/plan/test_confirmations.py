@@ -3,7 +3,7 @@
 import pytest
 
 from apis.reasons import Reason
-from apis.record import Change
+from apis.record import PendingChange
 from policy.removal.confirmations import confirm, delays
 from tests.policy.plan.test_removal_guards import index
 from tests.support.build import parent, record
@@ -20,9 +20,13 @@ def test_a_delayed_deletion_has_a_condition_that_names_the_target(reason, condit
 @pytest.mark.parametrize(
     ("before", "check", "after"),
     [
-        (Change(3, 3, "p"), Reason.PRUNE_BLOCKED, Change(confirmed="PruneBlocked")),
-        (Change(3, 3, "p"), Reason.RECREATE_BLOCKED, Change(3, 3, "p", confirmed="RecreateBlocked")),
-        (Change(3, confirmed="ConfirmationPending"), Reason.PRUNE_BLOCKED, Change(3, confirmed="ConfirmationPending")),
+        (PendingChange(3, 3, "p"), Reason.PRUNE_BLOCKED, PendingChange(confirmed="PruneBlocked")),
+        (PendingChange(3, 3, "p"), Reason.RECREATE_BLOCKED, PendingChange(3, 3, "p", confirmed="RecreateBlocked")),
+        (
+            PendingChange(3, confirmed="ConfirmationPending"),
+            Reason.PRUNE_BLOCKED,
+            PendingChange(3, confirmed="ConfirmationPending"),
+        ),
     ],
 )
 def test_a_confirmation_belongs_to_its_change_and_does_not_undo_a_wider_one(before, check, after):

@@ -6,7 +6,7 @@ import pytest
 
 from apis.meta import MANAGED, ORPHANED, PARENT_PREFIX, Key
 from apis.reasons import Reason
-from apis.record import Change
+from apis.record import PendingChange
 from policy.inventory import decode, encode, records_of, status_items
 from policy.plan.changes import is_harmless
 from policy.plan.decide import Verb, decide
@@ -49,7 +49,7 @@ def rule(*groups, flag=False):
     ],
 )
 def test_the_contents_and_the_confirmation_decide_a_deletion(stays, confirms, confirmed, reason):
-    recorded = record(SPACE, policy=policy(confirm_deletion=confirms), change=Change(1, confirmed=confirmed))
+    recorded = record(SPACE, policy=policy(confirm_deletion=confirms), change=PendingChange(1, confirmed=confirmed))
     plan = Plan(OWNER, (removal(recorded),))
     contents = {SPACE.key: [Content(SPACE.key, stay, "x") for stay in stays]}
     assert after_gates(plan, contents=contents).reason == reason
@@ -78,7 +78,7 @@ def test_the_contents_and_the_confirmation_decide_a_deletion(stays, confirms, co
     ],
 )
 def test_the_record_the_spec_or_the_flag_asks_for_a_confirmation(recorded, data_rule, confirmed):
-    assert bool(data_rule.why_confirmed(recorded)) == confirmed
+    assert bool(data_rule.why_needs_confirmation(recorded)) == confirmed
 
 
 @pytest.mark.parametrize(
@@ -179,14 +179,14 @@ def test_the_budget_counts_deletions_of_data_by_themselves(deleted, claims, earl
     assert len(limited.plan.removals) == (0 if blocked else deleted)
 
 
-@pytest.mark.parametrize("change", [Change(1, replacement="new"), Change(1, follows=True)])
+@pytest.mark.parametrize("change", [PendingChange(1, replacement="new"), PendingChange(1, follows=True)])
 def test_data_always_counts_against_the_budget(change):
     records = record(change=change), record(CLAIM, change=change), record(generated=True, change=change)
     assert list(map(is_harmless, records)) == [True, False, False]
 
 
 def test_the_inventory_stores_what_is_at_stake():
-    change = Change(1, follows=True, missing=ENDED)
+    change = PendingChange(1, follows=True, missing=ENDED)
     records = {CLAIM.key: record(CLAIM, policy=CONFIRMING, basis="b", change=change), want().key: record(generated=True)}
     assert records_of(status_items(records.values())) == decode(encode("name", 1, records)) == records
 

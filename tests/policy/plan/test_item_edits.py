@@ -14,7 +14,7 @@ from policy.plan.decision import Decision, Item, Verb
 from policy.plan.for_each.item_edits import selection_digest, with_item_edits
 from policy.plan.groups import CurrentGroups
 from policy.plan.order import Plan
-from policy.rollout.items import has_excuse, with_outdated, witnesses
+from policy.rollout.items import is_on_ignore_list, parts_testing_change, with_outdated
 from tests.support.build import OWNER, record, want
 
 ITEM = "Secret solar-dev/a"
@@ -113,10 +113,10 @@ def test_the_other_roles_of_the_item_follow_once():
     assert [each.key.name for each in decisions if each.skips_wave] == ["a", "behind", "new"]
 
 
-@pytest.mark.parametrize(("digests", "excused"), [(["f/1"], True), (["f/2", "f/1"], False), ([""], False)])
-def test_an_edited_item_is_excused_until_it_has_been_planned(digests, excused):
+@pytest.mark.parametrize(("digests", "ignored"), [(["f/1"], True), (["f/2", "f/1"], False), ([""], False)])
+def test_an_edited_item_is_ignored_until_it_has_been_planned(digests, ignored):
     records = [record(item=ITEM, item_digest=digest) for digest in digests]
-    assert has_excuse(with_outdated(frozenset(), records, {(PART, "g"): "f/2"}), PART) is excused
+    assert is_on_ignore_list(with_outdated(frozenset(), records, {(PART, "g"): "f/2"}), PART) is ignored
 
 
 @pytest.mark.parametrize(
@@ -136,19 +136,19 @@ def test_a_renamed_role_of_several_items_follows_them(contents, early):
 
 
 @pytest.mark.parametrize(
-    ("group", "baseline", "is_running", "excused"),
+    ("group", "baseline", "is_running", "ignored"),
     [("g", "", False, True), ("g", "p", True, True), ("g", "", True, False), ("new", "", False, False)],
 )
-def test_a_new_item_is_excused_if_older_items_test_its_group(group, baseline, is_running, excused):
+def test_a_new_item_is_ignored_if_older_items_test_its_group(group, baseline, is_running, ignored):
     older = record(item=ITEM, baseline=baseline)
     digests = {(PART, "g"): "f/1", (f"{PART}b", group): "f/2"}
-    assert witnesses([older], digests, is_running=is_running) == ({PART} if excused else {PART, f"{PART}b"})
+    assert parts_testing_change([older], digests, is_running=is_running) == ({PART} if ignored else {PART, f"{PART}b"})
 
 
 def test_items_with_only_a_shared_target_are_not_new():
     records = [record(item=several([ITEM, f"{ITEM}b"]))]
     digests = {(PART + suffix, "g"): "f/1" for suffix in ("", "b", "c")}
-    assert witnesses(records, digests, is_running=False) == {PART, f"{PART}b"}
+    assert parts_testing_change(records, digests, is_running=False) == {PART, f"{PART}b"}
 
 
 @pytest.mark.parametrize("sharers", [TWO, MANY])

@@ -11,7 +11,7 @@ from apis.intent import Group, Intent, Query, Scope, ScopeKind
 from apis.meta import Key
 from apis.parts import MAX_LISTED, is_several, is_shared_with_spec, item_key, part, several, split_part
 from apis.problems import Problem
-from apis.record import Change
+from apis.record import PendingChange
 from policy.inventory import decode, encode, records_of, status_items
 from policy.plan.for_each.item_edits import ItemDigest, item_digest
 from policy.plan.for_each.items import (
@@ -103,7 +103,7 @@ def test_the_item_that_has_a_target_keeps_it(rendered, owner, failed, accepted, 
     [(A, True, True), ("*", True, True), (B, False, False), ("", True, False), ("", False, True), ("Service a/a", False, True)],
 )
 def test_a_removal_does_not_wait_for_another_item(new, follows, waits):
-    assert may_replace(record(item=new), record(item=A, change=Change(1, follows=follows))) is waits
+    assert may_replace(record(item=new), record(item=A, change=PendingChange(1, follows=follows))) is waits
 
 
 @pytest.mark.parametrize(
@@ -207,7 +207,7 @@ def test_a_status_that_may_store_the_digest_does_not_change_it(kind, digests):
     [([A, B], True), ([several([A, ""]), B], True), ([B, ""], False), ([f"{B}{at}" for at in range(MAX_LISTED + 1)], True)],
 )
 def test_a_shared_target_waits_only_for_its_own_items(sharers, related):
-    shared = record(want("a-d"), item=several(sharers), change=Change(1, follows=True))
+    shared = record(want("a-d"), item=several(sharers), change=PendingChange(1, follows=True))
     assert keeps(failing(A), shared) is related
     assert may_replace(record(item=A), shared) is related
 

@@ -7,7 +7,7 @@ import pytest
 
 from apis.meta import CONFIRM_PRUNE, Key
 from apis.reasons import Reason
-from apis.record import Change, Record
+from apis.record import PendingChange, Record
 from policy.plan.decide import decide
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
@@ -91,14 +91,16 @@ def test_a_confirmation_is_stored_only_in_the_removals_that_it_covers() -> None:
 
 
 def test_a_stored_confirmation_lasts_until_the_annotation_is_removed() -> None:
-    confirmed = inventory(16, change=Change(3, confirmed=Reason.PRUNE_BLOCKED))
+    confirmed = inventory(16, change=PendingChange(3, confirmed=Reason.PRUNE_BLOCKED))
     assert len(limited(confirmed, confirmed="a later digest").plan.removals) == 16
-    assert {(each.reason, each.change) for each in limited(confirmed).records.values()} == {(Reason.PRUNE_BLOCKED, Change(3))}
+    assert {(each.reason, each.change) for each in limited(confirmed).records.values()} == {
+        (Reason.PRUNE_BLOCKED, PendingChange(3))
+    }
 
 
 @pytest.mark.parametrize(("reason", "removed"), [(Reason.SUCCEEDED, 16), (Reason.PRUNE_BLOCKED, 0)])
 def test_renamed_targets_are_exempt_unless_they_are_already_blocked(reason: Reason, removed: int) -> None:
-    assert len(limited(inventory(16, reason=reason, change=Change(3, replacement="new"))).plan.removals) == removed
+    assert len(limited(inventory(16, reason=reason, change=PendingChange(3, replacement="new"))).plan.removals) == removed
 
 
 def test_confirmed_deletions_of_data_count_once_against_further_ones() -> None:
@@ -128,5 +130,5 @@ def test_without_the_annotation_only_a_permit_removes_most_of_its_targets(kind: 
     ("of_teams", "others", "removed"), [(12, 0, 0), (12, 1, 1), (10, 1, 1), (9, 1, 10), (1, 12, 0), (12, 13, 0)]
 )
 def test_the_data_that_teams_withdraw_blocks_no_other_removal(of_teams: int, others: int, removed: int) -> None:
-    data = inventory(of_teams, "data", generated=True, change=Change(1, follows=True))
+    data = inventory(of_teams, "data", generated=True, change=PendingChange(1, follows=True))
     assert len(limited(data | inventory(others)).plan.removals) == removed

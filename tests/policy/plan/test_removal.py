@@ -8,7 +8,7 @@ import pytest
 from apis.intent import Deletion, Group, Query, ScopeKind
 from apis.problems import QuotaExceeded
 from apis.reasons import Reason
-from apis.record import SHARED, Change
+from apis.record import SHARED, PendingChange
 from policy.inventory import decode, encode, records_of, status_items
 from policy.kube.contents import is_stateless, keeps_claims
 from policy.kube.quota import fits_instead
@@ -40,7 +40,7 @@ NONE, POSSIBLE, PATTERN, EXACT = Mention
 
 def verdict(target, *failed, owner=OWNER, **facts):
     """The reason for a target that the plan number 5 has withdrawn."""
-    withdrawn = record(target, change=Change(5, offered="2026-01-01T00:00:00Z"))
+    withdrawn = record(target, change=PendingChange(5, offered="2026-01-01T00:00:00Z"))
     known = {"records": index(*failed), "now": NOW, "units": {"solar-dev", "other"}, "has_left": lambda _: False}
     return after_gates(Plan(owner, (decide(item(None, live(hold()), withdrawn), owner),)), **known | facts).reason
 
@@ -48,17 +48,17 @@ def verdict(target, *failed, owner=OWNER, **facts):
 @pytest.mark.parametrize(
     ("target", "unit", "change", "waits"),
     [
-        pytest.param(ROLE, "solar-dev", Change(5, 5, "p"), True, id="the same change"),
-        pytest.param(MAP, "solar-dev", Change(6, 6, "p"), True, id="a later change"),
-        pytest.param(MAP, "solar-dev", Change(4, 4, "p"), False, id="an earlier change"),
+        pytest.param(ROLE, "solar-dev", PendingChange(5, 5, "p"), True, id="the same change"),
+        pytest.param(MAP, "solar-dev", PendingChange(6, 6, "p"), True, id="a later change"),
+        pytest.param(MAP, "solar-dev", PendingChange(4, 4, "p"), False, id="an earlier change"),
         pytest.param(MAP, "solar-dev", None, False, id="no change"),
-        pytest.param(MAP, "solar-dev", Change(5), False, id="another removal"),
-        pytest.param(MAP, "solar-dev", Change(5, 4, "p"), True, id="data, and an old failure that has changed"),
-        pytest.param(ROLE, "solar-dev", Change(5, 4, "p"), False, id="access, and an old failure that has changed"),
-        pytest.param(MAP, "other", Change(5, 5, "p"), False, id="another namespace"),
-        pytest.param(MAP, SHARED, Change(5, 5, "p"), True, id="a shared failure"),
-        pytest.param(want("old", unit=SHARED), "other", Change(5, 5, "p"), True, id="a shared removal"),
-        pytest.param(want("old", unit=""), "other", Change(5, 5, "p"), True, id="another scope"),
+        pytest.param(MAP, "solar-dev", PendingChange(5), False, id="another removal"),
+        pytest.param(MAP, "solar-dev", PendingChange(5, 4, "p"), True, id="data, and an old failure that has changed"),
+        pytest.param(ROLE, "solar-dev", PendingChange(5, 4, "p"), False, id="access, and an old failure that has changed"),
+        pytest.param(MAP, "other", PendingChange(5, 5, "p"), False, id="another namespace"),
+        pytest.param(MAP, SHARED, PendingChange(5, 5, "p"), True, id="a shared failure"),
+        pytest.param(want("old", unit=SHARED), "other", PendingChange(5, 5, "p"), True, id="a shared removal"),
+        pytest.param(want("old", unit=""), "other", PendingChange(5, 5, "p"), True, id="another scope"),
     ],
 )
 def test_a_removal_waits_for_the_failures_of_its_change(target, unit, change, waits):
@@ -99,9 +99,9 @@ def test_a_claim_keeps_a_target_for_its_time(target, kind, claim, kept):
         pytest.param([record(MAP)], want("new", namespace="other"), False, [""], id="another namespace"),
         pytest.param([record(MAP)], want("new", condition="object == null"), False, [""], id="generated data"),
         pytest.param([record(want(kind="Namespace"))], want("new", kind="Namespace"), False, ["new"], id="stateful"),
-        pytest.param([record(MAP, change=Change(1, replacement="x"))], want("new"), True, [""], id="withdrawn again"),
+        pytest.param([record(MAP, change=PendingChange(1, replacement="x"))], want("new"), True, [""], id="withdrawn again"),
         pytest.param(
-            [record(MAP, change=Change(1, replacement="x")), record(want("x"))], want("y"), False, ["y", "y"], id="twice"
+            [record(MAP, change=PendingChange(1, replacement="x")), record(want("x"))], want("y"), False, ["y", "y"], id="twice"
         ),
     ],
 )
@@ -120,7 +120,7 @@ def test_a_new_target_replaces_one_of_its_own_item_first():
 
 
 def test_change_is_stored_in_the_status_and_in_a_target_record():
-    records = {one.key: one for one in (record(), record(MAP, change=Change(2, 1, "p", "new", ("b",), "then", "why")))}
+    records = {one.key: one for one in (record(), record(MAP, change=PendingChange(2, 1, "p", "new", ("b",), "then", "why")))}
     assert records_of(status_items(records.values())) == decode(encode("name", 1, records)) == records
 
 
@@ -245,27 +245,27 @@ def test_a_target_with_a_desired_or_recorded_orphan_is_not_recreated(desired, re
 
 
 VOLUME = want("data", kind="PersistentVolumeClaim")
-LONG_OFFERED = Change(5, offered="2000-01-01T00:00:00Z")
+LONG_OFFERED = PendingChange(5, offered="2000-01-01T00:00:00Z")
 
 
 @pytest.mark.parametrize(("seconds", "verb"), [(119, Verb.SKIP), (120, Verb.REMOVE)])
 def test_data_waits_two_minutes_for_its_source(seconds, verb):
-    first = judged(record(VOLUME, change=Change(5), basis="shared"), now=NOW)
-    assert (first.reason, first.item.record.change) == (Reason.SOURCE_PENDING, Change(5, missing="2026-01-01T00:00:00Z"))
+    first = judged(record(VOLUME, change=PendingChange(5), basis="shared"), now=NOW)
+    assert (first.reason, first.item.record.change) == (Reason.SOURCE_PENDING, PendingChange(5, missing="2026-01-01T00:00:00Z"))
     assert "until 2026-01-01T00:02:00Z" in first.message
     assert judged(first.item.record, now=NOW + timedelta(seconds=seconds)).verb == verb
 
 
 @pytest.mark.parametrize(("confirmed", "owner"), [(Reason.PRUNE_BLOCKED, parent()), ("", parent(deletionTimestamp=ENDED))])
 def test_a_confirmation_or_the_deletion_of_the_parent_ends_the_wait_for_a_source(confirmed, owner):
-    assert judged(record(VOLUME, change=Change(5, missing=ENDED, confirmed=confirmed)), parent=owner).verb == Verb.REMOVE
+    assert judged(record(VOLUME, change=PendingChange(5, missing=ENDED, confirmed=confirmed)), parent=owner).verb == Verb.REMOVE
 
 
 def test_a_target_waits_for_a_named_failure_until_a_user_confirms_its_removal():
-    failed = record(want("new"), ok=False, change=Change(5, 5, "p"))
+    failed = record(want("new"), ok=False, change=PendingChange(5, 5, "p"))
     facts = {"records": index(failed), "has_left": lambda one: one.unit != "solar-dev"}
-    assert str(failed.key) in judged(record(MAP, change=Change(5)), **facts).message
-    assert judged(record(MAP, change=Change(5, confirmed=Reason.REPLACEMENT_PENDING)), **facts).verb == Verb.REMOVE
+    assert str(failed.key) in judged(record(MAP, change=PendingChange(5)), **facts).message
+    assert judged(record(MAP, change=PendingChange(5, confirmed=Reason.REPLACEMENT_PENDING)), **facts).verb == Verb.REMOVE
     assert judged(record(MAP), **facts).verb == Verb.REMOVE
 
 
@@ -273,7 +273,7 @@ def test_a_target_waits_for_a_named_failure_until_a_user_confirms_its_removal():
 def test_a_binding_of_people_waits_only_for_its_own_replacement(person, waits):
     new = binding(person, name="new")
     facts = {"people": {ROLE.key: {ALICE}}, "replacements": Replacements([new]), "has_left": lambda _: False}
-    decision = judged(record(ROLE, change=Change(5)), **facts)
+    decision = judged(record(ROLE, change=PendingChange(5)), **facts)
     assert (decision.verb == Verb.SKIP) == (str(new.key) in decision.message) == waits
 
 

@@ -7,7 +7,7 @@ import pytest
 from apis.intent import Group, ScopeKind
 from apis.meta import CONFIRM_PRUNE
 from apis.reasons import Reason
-from apis.record import SHARED, Change
+from apis.record import SHARED, PendingChange
 from apis.selector import Selector
 from policy.plan.changes import numbered, stamped
 from policy.plan.decide import Decision, Verb, decide
@@ -119,33 +119,35 @@ def test_a_target_has_left_only_if_that_is_certain(scope, namespace, unit, tenan
 @pytest.mark.parametrize(
     ("known", "unit", "before", "after"),
     [
-        pytest.param(True, "other", None, Change(5), id="withdrawn"),
-        pytest.param(True, "other", Change(2), Change(2), id="withdrawn earlier"),
-        pytest.param(True, "other", Change(2, 2, "p"), Change(5), id="withdrawn after a failure"),
-        pytest.param(False, "solar-dev", None, Change(5), id="a render error in a unit that changes"),
+        pytest.param(True, "other", None, PendingChange(5), id="withdrawn"),
+        pytest.param(True, "other", PendingChange(2), PendingChange(2), id="withdrawn earlier"),
+        pytest.param(True, "other", PendingChange(2, 2, "p"), PendingChange(5), id="withdrawn after a failure"),
+        pytest.param(False, "solar-dev", None, PendingChange(5), id="a render error in a unit that changes"),
         pytest.param(False, "other", None, None, id="a render error in another unit"),
-        pytest.param(False, "solar-dev", Change(2, 2, "p"), Change(2, 2, "p"), id="a render error after a failure"),
+        pytest.param(False, "solar-dev", PendingChange(2, 2, "p"), PendingChange(2, 2, "p"), id="a render error after a failure"),
     ],
 )
 def test_a_target_keeps_the_number_of_the_plan_that_withdrew_it(known, unit, before, after):
     old = record(want(unit=unit), change=before)
     decisions = decide(item(None, live(hold()), old, known=known), OWNER), decide(item(want(kind="Secret")), OWNER)
-    plan = numbered(Plan(OWNER, decisions), index(old, record(want("latest"), change=Change(4))))
+    plan = numbered(Plan(OWNER, decisions), index(old, record(want("latest"), change=PendingChange(4))))
     assert plan.decisions[0].item.record.change == after
 
 
 @pytest.mark.parametrize(
     ("before", "after"),
     [
-        pytest.param(None, Change(5, 5, MAP.digest), id="new"),
+        pytest.param(None, PendingChange(5, 5, MAP.digest), id="new"),
         pytest.param(record(), None, id="unchanged"),
-        pytest.param(record(payload="old"), Change(5, 5, MAP.digest), id="changed"),
-        pytest.param(record(payload="", ok=False), Change(5, 5, MAP.digest), id="never applied"),
-        pytest.param(record(payload="old", ok=False), Change(5, 0, MAP.digest), id="failed before"),
-        pytest.param(record(payload="old", fields="other"), Change(5, 0, MAP.digest), id="drifted before"),
-        pytest.param(record(payload="old", change=Change(3, 2, MAP.digest)), Change(3, 2, MAP.digest), id="retried"),
-        pytest.param(record(payload="old", change=Change(3, 2, "p")), Change(5, 2, MAP.digest), id="changed again"),
-        pytest.param(record(payload="old", change=Change(3)), Change(5, 5, MAP.digest), id="rendered again"),
+        pytest.param(record(payload="old"), PendingChange(5, 5, MAP.digest), id="changed"),
+        pytest.param(record(payload="", ok=False), PendingChange(5, 5, MAP.digest), id="never applied"),
+        pytest.param(record(payload="old", ok=False), PendingChange(5, 0, MAP.digest), id="failed before"),
+        pytest.param(record(payload="old", fields="other"), PendingChange(5, 0, MAP.digest), id="drifted before"),
+        pytest.param(
+            record(payload="old", change=PendingChange(3, 2, MAP.digest)), PendingChange(3, 2, MAP.digest), id="retried"
+        ),
+        pytest.param(record(payload="old", change=PendingChange(3, 2, "p")), PendingChange(5, 2, MAP.digest), id="changed again"),
+        pytest.param(record(payload="old", change=PendingChange(3)), PendingChange(5, 5, MAP.digest), id="rendered again"),
     ],
 )
 def test_a_failed_target_keeps_the_number_of_the_plan_that_first_tried_its_manifest(before, after):
@@ -155,18 +157,18 @@ def test_a_failed_target_keeps_the_number_of_the_plan_that_first_tried_its_manif
 
 @pytest.mark.parametrize(("uid", "confirmed"), [("u1", Reason.RECREATE_BLOCKED), ("u2", "")])
 def test_a_confirmation_does_not_pass_to_the_recreated_object(uid, confirmed):
-    before = record(change=Change(3, 3, MAP.digest, confirmed=Reason.RECREATE_BLOCKED))
+    before = record(change=PendingChange(3, 3, MAP.digest, confirmed=Reason.RECREATE_BLOCKED))
     decision = Decision(item(MAP, live(hold()), before), Verb.APPLY, Reason.CHANGED)
     assert stamped(decision, record(ok=False, uid=uid), Plan(OWNER, (), number=5)).change.confirmed == confirmed
 
 
 @pytest.mark.parametrize("reason", [Reason.REPLACEMENT_PENDING, Reason.RECREATE_BLOCKED])
 def test_an_annotation_confirms_exactly_the_reported_deletions_once(reason):
-    waiting = record(reason=reason, change=Change(3))
+    waiting = record(reason=reason, change=PendingChange(3))
     [(_, message)] = delays(parent(), index(waiting))
     digest = message.rpartition("=")[2]
     annotated = parent(annotations={CONFIRM_PRUNE: digest})
-    confirmed = replace(waiting, seen=digest, change=Change(3, confirmed=reason))
+    confirmed = replace(waiting, seen=digest, change=PendingChange(3, confirmed=reason))
     assert confirmed_records(annotated, index(waiting)) == {MAP.key: confirmed}
 
     assert not confirmed_records(annotated, index(confirmed))
@@ -199,8 +201,8 @@ def test_the_delete_budget_accepts_the_annotation_until_it_has_expired():
     ("fields", "replacement"),
     [
         pytest.param({"uid": ""}, "new", id="never tried"),
-        pytest.param({"change": Change(1)}, "new", id="rendered again"),
-        pytest.param({"uid": "", "change": Change(1, 1, "p")}, "", id="failed earlier"),
+        pytest.param({"change": PendingChange(1)}, "new", id="rendered again"),
+        pytest.param({"uid": "", "change": PendingChange(1, 1, "p")}, "", id="failed earlier"),
     ],
 )
 def test_a_target_that_failed_earlier_exempts_no_removal_from_the_budget(fields, replacement):
@@ -247,7 +249,7 @@ def test_a_restored_target_without_a_title_is_pruned_only_if_a_predecessor_wrote
     [("Secret", False, Verb.REMOVE), ("PersistentVolumeClaim", False, Verb.SKIP), ("PersistentVolumeClaim", True, Verb.ORPHAN)],
 )
 def test_only_data_waits_without_a_limit_for_a_failing_dry_run(kind, blocks, verb):
-    offered = record(want(kind=kind), change=Change(1, offered="2000-01-01T00:00:00Z"))
+    offered = record(want(kind=kind), change=PendingChange(1, offered="2000-01-01T00:00:00Z"))
     claims = {offered.key: [Claim(OTHER, "", tenant=True, permitted=None)]}
     assert judged(offered, records=index(offered), claims=claims, blocks_namespace=blocks).verb == verb
 

@@ -4,7 +4,7 @@ import pytest
 
 from apis.meta import Key
 from policy.rollout.item_sources import ItemSources
-from policy.rollout.items import MAX_DIGESTS, excusable, excuses, has_excuse, with_edited
+from policy.rollout.items import MAX_DIGESTS, ignorable, ignore_list, is_on_ignore_list, with_edited
 from policy.rollout.parts import Items
 
 
@@ -45,29 +45,29 @@ def test_many_new_sources_do_not_displace_a_known_one():
 
 def test_the_failing_copies_of_one_unit_do_not_displace_those_of_another():
     odd = Key("", "Secret", "b", "odd")
-    excused = excuses([*(("a", Key("", "Secret", "a", str(at))) for at in range(MAX_DIGESTS)), ("b", odd)])
-    assert len(excused) == MAX_DIGESTS
-    assert has_excuse(excused, odd)
+    ignored = ignore_list([*(("a", Key("", "Secret", "a", str(at))) for at in range(MAX_DIGESTS)), ("b", odd)])
+    assert len(ignored) == MAX_DIGESTS
+    assert is_on_ignore_list(ignored, odd)
 
 
-def edited(excused, *parts):
-    return with_edited(frozenset(excused), {}, {(part, "g"): "f/1" for part in parts})
+def edited(ignored, *parts):
+    return with_edited(frozenset(ignored), {}, {(part, "g"): "f/1" for part in parts})
 
 
-def test_a_unit_that_fills_the_list_has_all_its_items_excused():
+def test_a_unit_that_fills_the_list_has_all_its_items_ignored():
     full = edited((), *(f"a|{at}" for at in range(MAX_DIGESTS)))
-    assert not has_excuse(full, "a|other")
+    assert not is_on_ignore_list(full, "a|other")
 
-    excused = edited(edited(full, "b|1", "b|2"), "a|later")
-    assert len(excused) == 3
+    ignored = edited(edited(full, "b|1", "b|2"), "a|later")
+    assert len(ignored) == 3
     names = ("a", "a|0", "a|other", "b|1", "b|other")
-    assert [name for name in names if has_excuse(excused, name)] == ["a|0", "a|other", "b|1"]
+    assert [name for name in names if is_on_ignore_list(ignored, name)] == ["a|0", "a|other", "b|1"]
 
 
-def test_all_failing_items_of_a_unit_are_excused():
+def test_all_failing_items_of_a_unit_are_ignored():
     failures = [("a", f"a|{at}") for at in range(MAX_DIGESTS + 1)]
-    excused = excuses(failures)
-    assert all(has_excuse(excused, part) for _, part in failures)
+    ignored = ignore_list(failures)
+    assert all(is_on_ignore_list(ignored, part) for _, part in failures)
 
 
 def test_the_earlier_units_stay_if_there_are_more_units_than_entries():
@@ -80,9 +80,9 @@ def test_another_selection_is_no_edit_of_an_item():
 
 
 @pytest.mark.parametrize(
-    ("broken", "stages", "excused"),
+    ("broken", "stages", "ignored"),
     [("a", ["abc"], "a"), ("ac", ["ab", "c"], "ac"), ("abc", ["ab", "c"], "c"), ("ab", ["", "ab"], ""), ("*", ["a"], "")],
 )
-def test_a_broken_unit_is_excused_unless_the_whole_first_stage_is_broken(broken, stages, excused):
-    found = excusable([(unit, "target") for unit in broken], map(set, stages))
-    assert "".join(unit for unit, _ in found) == excused
+def test_a_broken_unit_is_ignored_unless_the_whole_first_stage_is_broken(broken, stages, ignored):
+    found = ignorable([(unit, "target") for unit in broken], map(set, stages))
+    assert "".join(unit for unit, _ in found) == ignored

@@ -1,7 +1,7 @@
 """The record of a target whose change waits for its wave."""
 
 from apis.reasons import Reason
-from apis.record import Change
+from apis.record import PendingChange
 from policy.plan.decision import Decision, Item, Verb
 from policy.rollout.targets import pending_record
 from tests.support.build import OWNER, record, want
@@ -10,6 +10,6 @@ EARLIER = "2026-01-01T00:00:00Z"
 
 
 def test_a_target_that_is_wanted_again_loses_its_confirmation_and_its_waits():
-    withdrawn = record(change=Change(1, heirs=("other",), offered=EARLIER, confirmed="PruneBlocked", missing=EARLIER))
+    withdrawn = record(change=PendingChange(1, heirs=("other",), offered=EARLIER, confirmed="PruneBlocked", missing=EARLIER))
     decision = Decision(Item(withdrawn.key, want(), None, withdrawn), Verb.APPLY, Reason.CHANGED)
-    assert pending_record(decision, OWNER, restored=False).change == Change(1)
+    assert pending_record(decision, OWNER, restored=False).change == PendingChange(1)

@@ -11,7 +11,7 @@ from apis.meta import Manifest, Ref
 from apis.problems import Invalid
 from apis.record import Record
 from policy.kube.capabilities import Capabilities, ServedKind
-from policy.stakater.generated.changes import Change, change_of
+from policy.stakater.generated.changes import BasisChange, change_of
 from policy.stakater.generated.existing import looked_up, without_token
 from policy.stakater.generated.fields import (
     MAX_CHARACTERS,
@@ -116,16 +116,16 @@ def test_a_secret_with_another_name_does_not_inherit_the_password() -> None:
 @pytest.mark.parametrize(
     ("changed", "expected"),
     [
-        ({}, Change.NONE),
-        ({"capabilities": Capabilities("v1.31.0", frozenset({OLD}))}, Change.CAPABILITIES),
-        ({"frozen": True}, Change.CONTEXT),
-        ({"revision": "2/1"}, Change.CONTEXT),
-        ({"context": None}, Change.CONTEXT),
-        ({"inputs": "other", "context": "other"}, Change.EDIT),
-        ({"inputs": "other", "rotation": "1"}, Change.ROTATION),
+        ({}, BasisChange.NONE),
+        ({"capabilities": Capabilities("v1.31.0", frozenset({OLD}))}, BasisChange.CAPABILITIES),
+        ({"frozen": True}, BasisChange.CONTEXT),
+        ({"revision": "2/1"}, BasisChange.CONTEXT),
+        ({"context": None}, BasisChange.CONTEXT),
+        ({"inputs": "other", "context": "other"}, BasisChange.EDIT),
+        ({"inputs": "other", "rotation": "1"}, BasisChange.ROTATION),
     ],
 )
-def test_the_most_far_reaching_change_counts(changed: dict[str, Any], expected: Change) -> None:
+def test_the_most_far_reaching_change_counts(changed: dict[str, Any], expected: BasisChange) -> None:
     assert change_of(BASIS, replace(BASIS, **changed)) is expected
 
 
