@@ -40,7 +40,7 @@ from policy.permits.phases import annotation, manager_steps
 from policy.permits.phases.conditions import CLOSING, KEPT_DENIAL, with_ready
 from policy.permits.phases.restore import is_copy
 from policy.permits.phases.schedule import Action, Due, due, ending, phase_of, with_active
-from policy.permits.phases.transition import Change, Transition
+from policy.permits.phases.transition import StatusChange, Transition
 from policy.permits.phases.waiting import while_waiting
 from policy.permits.reasons import TransitionReason
 from policy.permits.revocation.outcome import is_open, last_entry, overdue_entry, with_findings
@@ -109,7 +109,7 @@ async def verification_errors(permits: Permits, permit: Manifest) -> str:
 
 async def requested_change(
     keyring: Keyring, permit: Parent, now: datetime, template_of: TemplateOf | None = None
-) -> Change | None:
+) -> StatusChange | None:
     """The transition that a user has requested with the annotation, if its signature is valid. An approval reads the template."""
     request = annotation.pending(permit.object)
     if request is None:
