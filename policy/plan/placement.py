@@ -1,6 +1,5 @@
 """Validates a rendered document, assigns its namespace according to the scope, and turns it into a Desired."""
 
-import re
 from collections.abc import Collection
 from dataclasses import replace
 from sys import intern
@@ -14,9 +13,10 @@ from apis.values import value_class
 from policy.kube.contents import CRD, is_access, is_stateless
 from policy.plan.for_each.item_edits import recorded_digest
 from policy.ssa.fields import at, steps
+from policy.ssa.large_contents import are_base64, payload_digest
 from policy.ssa.lineage import NO_LINEAGE, Lineage
 from policy.ssa.masking import is_secret
-from policy.ssa.payload import PLAIN, Desired, digest_of, normalise, nulls
+from policy.ssa.payload import PLAIN, Desired, normalise, nulls
 from policy.ssa.placeholders import required_placeholders, without_placeholders
 from policy.tenancy import BY_NAMESPACE, Unit
 
@@ -105,16 +105,13 @@ def _check_lists(metadata: Manifest, what: str) -> None:
 _ENCODED = {"Secret": ("data", "stringData"), "ConfigMap": ("binaryData", "data")}
 """For each kind, the field with base64 values and the field with plain values."""
 
-_BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
-
 
 def _check_encoded(manifest: Manifest, what: str) -> None:
     """Reject invalid base64, for which the server would return a retryable 500. The message omits keys, which may be secret."""
     field, plain = _ENCODED.get(manifest["kind"], ("", "")) if manifest["apiVersion"] == "v1" else ("", "")
     values = manifest.get(field)
-    for value in values.values() if isinstance(values, dict) else ():
-        if isinstance(value, str) and not _BASE64.fullmatch(value.replace("\n", "").replace("\r", "")):
-            raise Invalid(Reason.INVALID, f"{what}: {field} has a value that is not base64: encode it, or move it to {plain}")
+    if isinstance(values, dict) and not are_base64(tuple(value for value in values.values() if isinstance(value, str))):
+        raise Invalid(Reason.INVALID, f"{what}: {field} has a value that is not base64: encode it, or move it to {plain}")
 
 
 def place(
@@ -149,7 +146,7 @@ def place(
         clean["metadata"]["namespace"] = namespace
 
     gone = tuple(nulls(manifest)) if where.write_options.retain else ()
-    digest = digest_of([_digest_input(clean, where), where.policy.protect, where.account, *_extra_digest_inputs(where, gone)])
+    digest = payload_digest(_digest_input(clean, where), where.policy.protect, where.account, *_extra_digest_inputs(where, gone))
     return Desired(
         ref=Ref(intern(ref.group), intern(ref.version), intern(ref.kind), namespace, intern(ref.name)),  # records share them
         resource=served.plural,

@@ -77,6 +77,7 @@ _PREFIXES = LABEL_PREFIXES + ANNOTATION_PREFIXES
 KEEP = "keep"
 """The value of the orphan annotation that only keeps `copyhold release --delete` from deleting a target."""
 
+DIGEST_SIZE = 8  # bytes
 PLAIN = WriteOptions()
 """Plain server-side apply."""
 
@@ -174,7 +175,7 @@ class Desired:
 
 def digest_of(value: Any) -> str:
     """A short digest of a JSON value, independent of the order of its keys."""
-    return hashlib.blake2b(orjson.dumps(value, option=orjson.OPT_SORT_KEYS), digest_size=8).hexdigest()
+    return hashlib.blake2b(orjson.dumps(value, option=orjson.OPT_SORT_KEYS), digest_size=DIGEST_SIZE).hexdigest()
 
 
 def is_mark(key: str) -> bool:
