@@ -1,6 +1,7 @@
 """Stores an inventory inline in `status.processedItems` or, if it is large, in compressed shards that the status indexes.
 
 Every change (1) writes the changed shards, (2) writes the status, and (3) deletes the shards that the status no longer lists.
+If the layout stays, step 1 alone records a new target.
 This order gives the following guarantees for a crash between any two writes:
 
 - A record that exists both before and after the change is not lost. Within a layout, a target is in exactly one shard, which is
@@ -43,8 +44,9 @@ from policy.record_index import RecordIndex
 
 INLINE = 200  # the maximum number of records in a status
 FAILED = 50  # the maximum number of failed items that a status lists beside its shards
-SHARD = 1_000  # the intended number of records in a shard
-FULL = 2_000  # above this many records in one shard, the split is by name instead of by namespace
+SHARD = 250  # the intended number of records in a shard; a new namespace rewrites one shard
+WAVE_SHARD = 2_000  # the same during a rollout, in which each wave rewrites all shards
+FULL = 2_500  # above this many records in one shard, the split is by name instead of by namespace
 
 MESSAGE = 1_024  # bytes of one message, as JSON
 MESSAGES = 256 * 1_024  # bytes of all messages in one status or one shard
@@ -295,7 +297,9 @@ class Layout:
         return parts
 
 
-def choose(current: Layout, records: Records, *, inline: bool = True, any_count: bool = False, expected: int = 0) -> Layout:
+def choose(
+    current: Layout, records: Records, *, inline: bool = True, any_count: bool = False, expected: int = 0, in_waves: bool = False
+) -> Layout:
     """The layout for these records. Shards double as they fill, and are merged only when they would be three quarters empty.
 
     `inline` is False for kinds whose status has no field for items. They use shards from the first record on. During a fan-out,
@@ -304,15 +308,16 @@ def choose(current: Layout, records: Records, *, inline: bool = True, any_count:
     count = len(records)
     if count == 0 or (inline and (any_count or max(count, expected) <= INLINE)):
         return Layout()
-    shards = _shards_for(current, max(count, expected))
+    shards = _shards_for(current, max(count, expected), in_waves=in_waves)
     # Return to a split by namespace only if it would be even, so that the layout does not flap at the limit.
-    bound = SHARD if current.by is ShardBy.NAME and not expected else FULL
+    bound = FULL // 2 if current.by is ShardBy.NAME and not expected else FULL
     return Layout(shards, ShardBy.NAMESPACE if _largest(shards, records) <= bound else ShardBy.NAME)
 
 
-def _shards_for(current: Layout, count: int) -> int:
-    needed = _power_of_two(-(-count // SHARD))
-    return current.shards if needed <= current.shards and 4 * count >= SHARD * current.shards else needed
+def _shards_for(current: Layout, count: int, *, in_waves: bool) -> int:
+    size = WAVE_SHARD if in_waves else SHARD
+    needed = _power_of_two(-(-count // size))
+    return current.shards if needed <= current.shards and 4 * count >= size * current.shards else needed
 
 
 def shard_order(namespace: str) -> str:
@@ -567,6 +572,7 @@ def plan_write(
     room: int = OBJECT,
     any_count: bool = False,
     expected: int = 0,
+    in_waves: bool = False,
 ) -> WritePlan:
     """The writes that store `after` for parent `uid`. Only changed shards are written.
 
@@ -575,7 +581,7 @@ def plan_write(
     items = status_items(after.values()) if inline and (any_count or len(after) <= INLINE) else []
     # Records return from shards to the status only if they need half of the space, so that the layout does not flap.
     fits = stored_size(items) <= (room // 2 if before.layout.shards else room)
-    layout = choose(before.layout, after, inline=inline and fits, any_count=any_count, expected=expected)
+    layout = choose(before.layout, after, inline=inline and fits, any_count=any_count, expected=expected, in_waves=in_waves)
     drops = () if layout == before.layout else tuple(sorted(before.parts))
     if not layout.shards:
         return WritePlan((), {"size": len(after)} | ({"processedItems": items} if inline else {}), drops, StoredInventory())
@@ -585,12 +591,20 @@ def plan_write(
 
 
 def plan_update(
-    uid: str, before: StoredInventory, after: RecordIndex, changed: Collection[Key], *, inline: bool, room: int, expected: int = 0
+    uid: str,
+    before: StoredInventory,
+    after: RecordIndex,
+    changed: Collection[Key],
+    *,
+    inline: bool,
+    room: int,
+    expected: int = 0,
+    in_waves: bool = False,
 ) -> WritePlan | None:
     """The result of `plan_write`, computed only from the shards of the `changed` keys. None if the layout may have to change."""
     layout = before.layout
     count = max(len(after), expected)
-    if len(after) <= INLINE or len(changed) > 2 * FULL or layout.shards != _shards_for(layout, count):
+    if len(after) <= INLINE or len(changed) > 2 * FULL or layout.shards != _shards_for(layout, count, in_waves=in_waves):
         return None
     if layout.by is ShardBy.NAME and (expected or not all(key in after for key in changed)):
         return None

@@ -274,6 +274,11 @@ class ParentState:
         if not keep_generation or latest.generation == self.parent.generation:
             self.parent = latest
 
+    async def save_shards(self) -> bool:
+        """Write only the TargetRecords. Returns False if the records are not safe until `save`."""
+        self.inventory.see(self.parent)
+        return await self.inventory.write_shards(self.records)
+
     def count_pruned(self, count: int, now: float, data: int = 0) -> None:
         """Record removals, and drop those that are older than the window of the delete budget."""
         recent = [entry for entry in self.pruned if now - entry.at < WINDOW]

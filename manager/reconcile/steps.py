@@ -176,7 +176,8 @@ class Steps:
         self.result.merge(throttled)
 
         turns = Turns(self._turns.recording) if step.batch.urgent else self._turns
-        hooks = ApplyHooks(self.save, partial(self._plan_again, step.planned), turns=turns, stopped=stopped)
+        again = partial(self._plan_again, step.planned)
+        hooks = ApplyHooks(self.save, again, turns=turns, stopped=stopped, is_partial=self.requested is not None)
         self.result.merge(await apply_plan(self.ctx, state, plan, hooks))
         if has_bindings(state):
             self._note_unapplied(step.planned.plan)

@@ -195,3 +195,8 @@ class Progress:
 
 def _without_empty(values: Manifest) -> Manifest:
     return {key: value for key, value in values.items() if value or key in _STORED_IF_ZERO}
+
+
+def is_rolling_out(status: Manifest) -> bool:
+    """Whether a parent's status has a rollout that is not complete."""
+    return bool((status.get("rollout") or {}).get("phase", Phase.COMPLETE) != Phase.COMPLETE)

@@ -73,6 +73,7 @@ class ApplyHooks:
     whole: bool = False
     turns: Turns = field(default_factory=Turns)
     stopped: Stopped = never
+    is_partial: bool = False  # the plan has only a few units, so the status need not show that they are in progress
 
 
 async def plan_targets(
@@ -140,7 +141,8 @@ async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, h
     before = {key: state.records.get(key) for key in announced}
     state.put_all(announced)
     try:
-        await hooks.write()
+        if not (hooks.is_partial and await state.save_shards()):
+            await hooks.write()
     except BaseException:
         # Otherwise the next reconcile would treat the unsaved records as stored, and would create the targets.
         for key, record in before.items():

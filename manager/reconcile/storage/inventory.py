@@ -9,7 +9,8 @@
 """
 
 import asyncio
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager
 from dataclasses import replace as changed
 from functools import partial
 from typing import Any
@@ -42,6 +43,7 @@ from policy.inventory import (
 )
 from policy.plan.save_order import shard_writes
 from policy.record_index import RecordIndex
+from policy.rollout.progress import is_rolling_out
 
 API_VERSION = f"{GROUP}/v1alpha1"
 KIND = "TargetRecord"
@@ -141,9 +143,33 @@ class Inventory:
 
     async def write(self, records: dict[Key, Record], status: Manifest) -> bool:
         """Save the records, and the status without the inventory's fields. Returns False if nothing changed."""
+        with self._noting_failure():
+            return await self._write(records, status)
+
+    async def write_shards(self, records: RecordIndex) -> bool:
+        """Save the records without the status. Returns False if that is not enough, and the caller must `write` both.
+
+        It is enough if the layout stays, no rollout runs, and the API server confirms that the parent is unchanged.
+        """
+        if records is not self._saved or not self.layout.shards or self._unconfirmed or is_rolling_out(self.status):
+            return False
+        self._saved = None
+        keys = records.drain()
+        plan = plan_update(self._parent.uid, self._stored, records, keys, inline=False, room=0, expected=self.expected)
+        if plan is None:
+            return False
+        updates = {key: records[key] for key in keys if key in records}
+        with self._noting_failure():
+            await self._put_all(plan)
+            self._note_saved(plan, keys, updates, records)
+            live = await read_parent(self._cluster, self._parent)
+        return live is not None and live.resource_version == self._version
+
+    @contextmanager
+    def _noting_failure(self) -> Iterator[None]:
         self.failure = None
         try:
-            return await self._write(records, status)
+            yield
         except Problem as problem:
             self.failure = problem
             raise
@@ -161,18 +187,20 @@ class Inventory:
         uid = self._parent.uid
         plan = None
         room = self._limit - stored_size(self._parent.object | {"status": status})
+        in_waves = is_rolling_out(status)
         if index is not None and index is saved and not self.any_count:
-            plan = plan_update(uid, self._stored, index, keys, inline=self._inline, room=room, expected=self.expected)
+            plan = plan_update(
+                uid, self._stored, index, keys, inline=self._inline, room=room, expected=self.expected, in_waves=in_waves
+            )
         # Both take a copy, because other tasks change the records during the writes.
         if plan is not None:
             updates = {key: records[key] for key in keys if key in records}
         else:
             updates = dict(records)
             keys = self.records.keys()
-            plan = await self._plan_all(updates, room)
+            plan = await self._plan_all(updates, room, in_waves=in_waves)
 
-        for shard, content in shard_writes(self._stored, plan):
-            await self._put(shard, content, plan)
+        await self._put_all(plan)
         try:
             status_written = await self._write_status(_without_nulls(status | plan.status))
         except Invalid:
@@ -181,18 +209,27 @@ class Inventory:
             self._limit = 0  # this server's limit may be lower than the default: keep all items out of the status
             return await self._write(records, status)
 
+        self._note_saved(plan, keys, updates, index)
+        if plan.drops:
+            await self.drop_unused()
+        return bool(plan.puts or status_written or plan.drops)
+
+    async def _put_all(self, plan: WritePlan) -> None:
+        for shard, content in shard_writes(self._stored, plan):
+            await self._put(shard, content, plan)
+
+    def _note_saved(self, plan: WritePlan, keys: Collection[Key], updates: Records, index: RecordIndex | None) -> None:
         for key in set(keys).difference(updates):
             self.records.pop(key, None)
         self.records.update(updates)
         self._stored = plan.stored
         self._saved = index
-        if plan.drops:
-            await self.drop_unused()
-        return bool(plan.puts or status_written or plan.drops)
 
-    async def _plan_all(self, records: dict[Key, Record], room: int) -> WritePlan:
+    async def _plan_all(self, records: dict[Key, Record], room: int, *, in_waves: bool) -> WritePlan:
         """Plan a write of all records. Many shards are encoded in a thread, because that would block the event loop."""
-        planning = partial(plan_write, inline=self._inline, room=room, any_count=self.any_count, expected=self.expected)
+        planning = partial(
+            plan_write, inline=self._inline, room=room, any_count=self.any_count, expected=self.expected, in_waves=in_waves
+        )
         arguments = self._parent.uid, self._stored, records
         return planning(*arguments) if len(records) <= FULL else await asyncio.to_thread(planning, *arguments)
 
