@@ -47,7 +47,7 @@ class Rules:
 
     def __init__(self, world, met):
         self.world, self.met = world, met
-        self.down_since, self.halted_on = {}, None
+        self.down_since, self.up_since, self.halted_on = {}, {}, None
         self.promoted = self.full = None  # the image and the Secret that the user saw
         self.hurried = None  # the wave whose interval the user has ended
 
@@ -62,12 +62,19 @@ class Rules:
         self.hurried = before.position.current if (event, before.waiting_for) == ("promote", "Interval") else self.hurried
         happen(world, event, random)
         written = world.writes[writes:]
-        self.down_since = {unit: self.down_since.get(unit, world.now) for unit in world.down}
+        self.note_health()
         self.a_halt_lasts(event, before, written)
         for each in world.waves[waves:]:
             self.evidence_is_fresh(*each)
         self.canaries_come_first(written, versions)
         self.only_the_change_waits()
+
+    def note_health(self):
+        """A recovery that is shorter than the interval does not restart the timeout."""
+        world = self.world
+        self.up_since = {unit: self.up_since.get(unit, world.now) for unit in self.down_since.keys() - world.down}
+        unstable = {unit for unit, since in self.up_since.items() if (world.now - since).total_seconds() < world.spec.interval}
+        self.down_since = {unit: self.down_since.get(unit, world.now) for unit in unstable.union(world.down)}
 
     def a_halt_lasts(self, event, before, written):
         """Rule 1. If the image has not changed, the Secret is what has failed."""
@@ -83,7 +90,8 @@ class Rules:
         """Rule 2."""
         world, spec = self.world, self.world.spec
         for unit in after.failures - before.failures:
-            assert (world.now - self.down_since.get(unit, before.health.unhealthy[unit])).total_seconds() >= spec.timeout
+            since = self.down_since.get(unit) or before.health.unhealthy[unit]
+            assert (world.now - since).total_seconds() >= spec.timeout
             self.met["an earlier wave fails" if unit in before.position.earlier else "the current wave fails"] += 1
         if after.due and before.position.wave and EVERY_STAGE not in after.handled.promoted_stages:
             assert before.changed.intersection(updated) & world.down <= after.failures
