@@ -9,6 +9,8 @@ from functools import cache
 from pkgutil import resolve_name
 from typing import Any
 
+from apis.instance_keys import OUTPUT_FINALIZER
+from apis.instance_keys import V2 as V2
 from apis.intent import Family
 from apis.kind import Column, Kind
 from apis.meta import Manifest, Model, Ref, text_at
@@ -16,7 +18,6 @@ from apis.values import value_class
 
 V1 = "templates.stakater.com"
 LEGACY = "tenantoperator.stakater.com"
-V2 = "templates.v2.stakater.com"
 
 VERSION = "v1alpha1"
 """The API version of the V1 and LEGACY groups."""
@@ -144,7 +145,7 @@ V2_INSTANCE = OptionalKind(
     kin="template-v2",
     family=Family.V2,
     prune_budget=False,
-    target_finalizer=f"{V2}/template-instance-resource",
+    target_finalizer=OUTPUT_FINALIZER,
     finalizer=f"{V2}/template-instance",
     field_manager="template-operator",  # all instances share it
     model_path="v2templateinstance:TemplateInstance",

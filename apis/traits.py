@@ -1,6 +1,8 @@
 """How the kinds of parents differ. Shared code asks for one of these traits, and never for the kind."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+
+from apis.instance_keys import INSTANCE_UID
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -15,11 +17,12 @@ class Traits:
     all_or_nothing: bool = False  # it applies all of its targets or none
     hands_over: bool = True  # it keeps an unwanted target for another parent that renders it
     finalizes_targets: bool = False  # its targets have its finalizer; an annotation keeps one, and no other finalizer is awaited
-    plan_hooks: str = "policy.plan.hooks:PlanHooks"  # the class with its own rules of ownership
+    uid_label: str = ""  # a label with its UID, on the targets that another controller has applied for it
+    plan_hooks: str = "policy.plan.hooks:PlanHooks"  # the class with its own rules
+    target_hooks: str = "manager.reconcile.target_hooks:TargetHooks"  # the class with its own reads and writes of targets
 
 
 _PERMIT_HOOKS = "policy.permits.plan_hooks:PermitHooks"
-_INSTANCE_HOOKS = "policy.stakater.plan_hooks:InstanceHooks"
 
 RESOURCE = Traits()
 PERMIT = Traits(
@@ -31,14 +34,13 @@ PERMIT = Traits(
     plan_hooks=_PERMIT_HOOKS,
 )
 LIBRARY_OWNER = Traits(in_controller=False, hands_over=False, plan_hooks="policy.library_hooks:LibraryHooks")
-V1_INSTANCE = Traits(native_status=False, has_groups=False, plan_hooks=_INSTANCE_HOOKS)
-V2_INSTANCE = Traits(
+V1_INSTANCE = Traits(
     native_status=False,
     has_groups=False,
-    all_or_nothing=True,
-    finalizes_targets=True,
-    plan_hooks=_INSTANCE_HOOKS,
+    plan_hooks="policy.stakater.plan_hooks:InstanceHooks",
+    target_hooks="manager.stakater.target_hooks:InstanceTargets",
 )
+V2_INSTANCE = replace(V1_INSTANCE, all_or_nothing=True, finalizes_targets=True, uid_label=INSTANCE_UID)
 
 
 def traits_of(*, temporary: bool, library: bool, target_finalizer: bool, native: bool) -> Traits:

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from apis.intent import WriteOptions
+from apis.meta import Manifest
 from manager.app import settings as replica
 from manager.cli import up
 from manager.cli.plan_sources import PlanSources
@@ -21,6 +22,8 @@ from manager.stakater.rendering import TemplateSource
 from policy.account import Accounts
 from policy.plan import decision
 from policy.plan.ownership.peers import Peer, Proof
+from policy.plan.writing.apply_body import PreparedApply
+from policy.plan.writing.write_options import prepare_apply
 from policy.settings import FLAGS, ControllerSettings, assumed_settings
 from policy.ssa.ownership import Holding
 from policy.stakater.v2labels import KEEP
@@ -132,3 +135,8 @@ View = _with_controller(
 Manner = _adapter(
     WriteOptions, "retain take owner yields ignore repair salt secret", lambda **given: WriteOptions(**given, keep=KEEP)
 )
+
+
+def written(decision: decision.Decision, owner: decision.Owner, found: Manifest) -> PreparedApply:
+    """The released `Owner` did not say whether it is an instance, so every owner got the write options of an instance."""
+    return prepare_apply(decision, replace(owner, native=False), found)

@@ -1,5 +1,6 @@
 """The rules of ownership that differ for an owner of the Python library."""
 
+from apis.meta import Manifest
 from apis.reasons import Reason
 from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.hooks import PlanHooks
@@ -19,6 +20,10 @@ class LibraryHooks(PlanHooks):
         if not item.condition:
             return decision if was_created(item, owner) else join_metadata(item, owner)
         return Decision(item, Verb.APPLY if is_managed(item, owner) else Verb.ADOPT, Reason.TAKE_OVER, TAKING, created=True)
+
+    def former_owners(self, decision: Decision, owner: Owner, found: Manifest) -> set[str]:
+        """An orphan loses the reference to its owner."""
+        return {owner.parent} if decision.verb == Verb.ORPHAN else set()
 
 
 def _is_earlier_child(item: Item, live: Live, owner: Owner) -> bool:

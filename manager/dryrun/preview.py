@@ -42,11 +42,10 @@ from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.messages.denials import rbac_remedy
 from policy.plan.ownership.precedence import unyielding
 from policy.plan.ownership.transfers import after_transfer, may_inherit, predicted_note
-from policy.plan.writing.apply_body import to_apply
+from policy.plan.writing.apply_body import PreparedApply, to_apply
 from policy.plan.writing.overrides import concerns_exception, with_exception
 from policy.plan.writing.rejections import claim, leftovers, recreates, with_remedy
 from policy.plan.writing.write_options import (
-    PreparedApply,
     as_sole_owner,
     lacks_owner,
     marks_update,

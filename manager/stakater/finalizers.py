@@ -1,8 +1,8 @@
 """Decides whether a Template needs Copyhold's finalizer, and adds or removes it."""
 
+from apis.instance_keys import STRICT
 from apis.kind import Kind
 from apis.meta import Manifest
-from apis.stakater.marks import STRICT
 from manager.kube.interfaces import Cluster
 
 

@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator, Mapping
 
+from apis.instance_keys import OUTPUT_FINALIZER
 from apis.kind import Parent
 from apis.meta import PROTECTED, Key, Manifest
-from apis.stakater.marks import OUTPUT_FINALIZER
 from policy.kube.velero import restore_advice
 from policy.removal.left_behind import release_command
 from policy.ssa.origin import origins

@@ -18,7 +18,7 @@ _OF_RIVAL = (
 class PermitHooks(PlanHooks):
     """A permit shares the objects that it creates only with its follow-ups, so that its end revokes the access."""
 
-    def amend(self, decision: Decision, live: Live, owner: Owner) -> Decision:  # noqa: ARG002 - the item has all that it needs
+    def amend(self, decision: Decision, live: Live, owner: Owner) -> Decision:
         """Refuse the object of an unrelated permit, and delete a shared object at the end."""
         item = decision.item
         if item.desired is None:

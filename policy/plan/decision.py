@@ -3,11 +3,11 @@
 from dataclasses import field, replace
 from enum import StrEnum
 
+from apis.instance_keys import OUTPUT_FINALIZER
 from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
-from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.traits import Traits, traits_of
 from apis.values import value_class
 from policy.plan.ownership.peers import Peer, Precedence, Proof

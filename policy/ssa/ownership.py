@@ -11,6 +11,7 @@ from typing import Any
 
 import orjson
 
+from apis.instance_keys import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
 from apis.kind import EVERY, find, parents
 from apis.meta import (
     GROUP,
@@ -28,7 +29,6 @@ from apis.meta import (
     Manifest,
     split_api_version,
 )
-from apis.stakater.marks import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
 from apis.values import value_class
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.ssa.field_sets import Fields, fields_of, key_of

@@ -21,9 +21,9 @@ from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 from typing import Any, NamedTuple
 
+from apis.instance_keys import OUTPUT_FINALIZER
 from apis.meta import Manifest
 from apis.problems import Invalid
-from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.stakater.v2templateinstance import KIND
 from apis.values import value_class
 from policy.ssa.ownership import observe

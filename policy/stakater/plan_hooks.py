@@ -1,16 +1,20 @@
 """The rules of ownership that differ for a Template instance."""
 
+from apis.instance_keys import DELETION_POLICY
+from apis.meta import Manifest
+from apis.problems import Stale
 from apis.reasons import Reason
-from apis.stakater.marks import DELETION_POLICY
 from policy.plan.decision import PRUNES, Decision, Item, Owner, Verb
 from policy.plan.hooks import PlanHooks
-from policy.plan.ownership.kept import retention
 from policy.plan.ownership.provenance import is_managed, was_created
 from policy.plan.rules import forget
+from policy.plan.writing.apply_body import Draft
 from policy.ssa.origin import Origin
-from policy.ssa.ownership import Live, field_manager
+from policy.ssa.ownership import Live, field_manager, observe
 from policy.ssa.payload import Desired
 from policy.ssa.retention import Retention
+from policy.stakater.kept import former_controller, retention
+from policy.stakater.v1apply import draft_apply
 
 TAKEN_OVER = (
     "another instance manages the object: use another name, or delete that instance;"
@@ -37,6 +41,17 @@ class InstanceHooks(PlanHooks):
         if item.restored is not None and item.desired.keeps_content:
             return _adopt_restored(item, live, item.restored, owner)
         return decision
+
+    def draft_apply(self, decision: Decision, desired: Desired, owner: Owner, found: Manifest) -> Draft:
+        """Retain dropped fields, and make room for the owner reference."""
+        return draft_apply(decision, desired, owner, found)
+
+    def former_owners(self, decision: Decision, owner: Owner, found: Manifest) -> set[str]:
+        """A kept object loses its controller. That depends on its annotations, so they must be as planned."""
+        planned = decision.item.live
+        if planned is not None and observe(found).retention != planned.retention:
+            raise Stale(f"the deletion policy of {decision.key} changed after it was planned")
+        return {former_controller(decision.item, found, owner)}
 
 
 def _amend_unwanted(decision: Decision, live: Live, owner: Owner) -> Decision:

@@ -2,16 +2,16 @@
 
 from hashlib import sha256
 
+from apis.instance_keys import DELETION_POLICY, HELM_RESOURCE_POLICY, INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
+from apis.instance_keys import INSTANCE as INSTANCE
+from apis.instance_keys import INSTANCE_NAME as INSTANCE_NAME
+from apis.instance_keys import INSTANCE_NAMESPACE as INSTANCE_NAMESPACE
+from apis.instance_keys import INSTANCE_REF as INSTANCE_REF
+from apis.instance_keys import INSTANCE_UID as INSTANCE_UID
 from apis.intent import WriteOptions
 from apis.meta import GROUP, Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
-from apis.stakater.marks import DELETION_POLICY, HELM_RESOURCE_POLICY, INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
-from apis.stakater.marks import INSTANCE as INSTANCE
-from apis.stakater.marks import INSTANCE_NAME as INSTANCE_NAME
-from apis.stakater.marks import INSTANCE_NAMESPACE as INSTANCE_NAMESPACE
-from apis.stakater.marks import INSTANCE_REF as INSTANCE_REF
-from apis.stakater.marks import INSTANCE_UID as INSTANCE_UID
 from apis.stakater.v2template import Mode, Sync
 from policy.plan.writing.write_options import restore_identity
 from policy.ssa.paths import parse

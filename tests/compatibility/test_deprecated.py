@@ -153,6 +153,13 @@ def test_the_released_classes_of_settings_take_their_arguments_in_the_released_o
     assert old("manager.plan:Planner")(None, None, None, Accounts(account), None, NOW).accounts == Accounts(account)
 
 
+def test_the_released_apply_retains_fields_for_any_owner() -> None:
+    found = build.stored(build.applied(f_spec={"f:a": {}}), body={"spec": {"a": 1}})
+    desired = build.want(body={"spec": {"b": 2}}, write_options=WriteOptions(retain=True))
+    decision = Decision(item(desired, live()), Verb.APPLY, record().reason)
+    assert old("policy.stakater.writing:written")(decision, build.OWNER, found).body["spec"] == {"a": 1, "b": 2}
+
+
 def test_released_write_options_keep_the_labels_of_an_instance() -> None:
     """The released class `Manner` always protected these labels from `ignore`."""
     manner = old("apis.intent:Manner")(ignore=("metadata",))

@@ -9,9 +9,6 @@ from tests.support.api import eventually, ref
 from tests.support.process import Place
 from tests.support.stage import VERSION, config_map, group
 
-LABEL_KEYS = {"apis.stakater", "apis.stakater.marks"}
-"""These modules have only constants."""
-
 
 @pytest.mark.e2e
 def test_a_controller_without_template_operators_api_groups_imports_none_of_their_code(place: Place) -> None:
@@ -31,4 +28,4 @@ def test_a_controller_without_template_operators_api_groups_imports_none_of_thei
 
     imported = set(re.findall(r"^import '([\w.]+)'", replica.text(), re.MULTILINE))
     assert "manager.reconcile.reconciler" in imported
-    assert {name for name in imported if "stakater" in name} <= LABEL_KEYS
+    assert {name for name in imported if "stakater" in name} == set()

@@ -3,13 +3,13 @@
 from dataclasses import replace
 from typing import Any
 
+from apis.instance_keys import OUTPUT_FINALIZER
 from apis.intent import Creation, Deletion, GroupRef, Policy, WriteOptions
 from apis.kind import Parent, find
 from apis.meta import GROUP, MANAGED, PARENT_PREFIX, Manifest, Ref
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
-from apis.stakater.marks import OUTPUT_FINALIZER
 from policy.plan.decide import Item, Owner
 from policy.plan.ownership.peers import Peer, Precedence, Proof
 from policy.ssa.ownership import Holding, Live

@@ -2,8 +2,8 @@
 
 from typing import Any
 
+from apis.instance_keys import OUTPUT_FINALIZER, STRICT
 from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, Manifest
-from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
 from policy.stakater.v2labels import INSTANCE_REF, INSTANCE_UID
 
 ACCOUNT = "system:serviceaccount:copyhold-system:copyhold-templates-v2"

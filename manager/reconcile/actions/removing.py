@@ -26,8 +26,8 @@ from manager.reconcile.applying.ssa import (
     version_for,
 )
 from manager.reconcile.planning.live import read_metadata
-from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.ownership.kept import former_controller
+from policy.plan.decide import Decision, Owner
+from policy.plan.hooks import hooks_of
 from policy.plan.ownership.peers import Proof
 from policy.plan.ownership.returning import may_return, orphan_digest
 from policy.plan.records import settle
@@ -191,14 +191,11 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
         return Outcome(decision, None)
     whole = await try_read(options.cluster, owner, decision, required=False) if may_return(decision, owner) else None
     found = whole or found
-    if decision.item.live is not None:
-        _check_as_planned(key, decision.item.live, observe(found), owner)
+    if decision.item.live is not None and observe(found).uid != decision.item.live.uid:
+        raise Stale(f"{key} was replaced while it was being orphaned")
 
+    former_owners = decision.former_owners | hooks_of(owner).former_owners(decision, owner, found)
     operations = orphan_patch(found, owner.manager, exists=options.exists)
-    former_owners = decision.former_owners
-    if decision.verb == Verb.ORPHAN and not owner.traits.in_controller:
-        former_owners |= {owner.parent}
-    former_owners |= {former_controller(decision.item, found, owner)}
     for reference in reversed(found["metadata"].get("ownerReferences") or ()):
         if reference["uid"] in former_owners:  # the garbage collector would delete the target with that owner
             operations += without_owner(found, reference["uid"])
@@ -216,10 +213,3 @@ def _orphan_label(found: Manifest) -> list[Manifest]:
     if found["metadata"].get("labels"):
         return [{"op": "add", "path": pointer(("metadata", "labels", ORPHANED)), "value": "true"}]
     return [{"op": "add", "path": "/metadata/labels", "value": {ORPHANED: "true"}}]
-
-
-def _check_as_planned(key: Key, planned: Live, found: Live, owner: Owner) -> None:
-    if found.uid != planned.uid:
-        raise Stale(f"{key} was replaced while it was being orphaned")
-    if not owner.traits.native_status and found.retention != planned.retention:
-        raise Stale(f"the deletion policy of {key} changed after it was planned")

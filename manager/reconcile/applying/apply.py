@@ -9,13 +9,13 @@ from datetime import datetime
 from functools import partial
 from operator import attrgetter
 
+from apis.instance_keys import STRICT
 from apis.intent import Intent
 from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.problems import Conflict, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
-from apis.stakater.marks import STRICT
 from apis.values import value_class
 from manager.common.logs import logger
 from manager.common.pacing import paced

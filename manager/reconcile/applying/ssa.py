@@ -13,10 +13,9 @@ from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.planning.live import read_metadata, resource_of
 from policy.plan.decide import Decision, Owner
 from policy.plan.ownership.precedence import is_restricted, unyielding
-from policy.plan.writing.apply_body import to_apply
+from policy.plan.writing.apply_body import PreparedApply, to_apply
 from policy.plan.writing.overrides import concerns_exception, with_exception
 from policy.plan.writing.write_options import (
-    PreparedApply,
     may_release_maps,
     needs_live_object,
     prepare_apply,

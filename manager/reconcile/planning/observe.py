@@ -12,12 +12,13 @@ from apis.reasons import Reason
 from apis.record import SHARED, Record
 from manager.common.pacing import gathered, paced
 from manager.kube.interfaces import Actor
-from manager.reconcile.planning.live import LiveReader, read_metadata, resource_of
+from manager.reconcile.planning.live import LiveReader, resource_of
 from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planning.succession import with_eviction, with_succession
 from manager.reconcile.planning.unresolved import is_known
 from manager.reconcile.rendering.desired import Rendering
 from manager.reconcile.rendering.sources import Inputs
+from manager.reconcile.target_hooks import target_hooks_of
 from policy.agenda.batching import is_among
 from policy.plan.decide import Item
 from policy.plan.messages.denials import rbac_argument
@@ -26,7 +27,6 @@ from policy.plan.ownership.peers import Peer, Proof
 from policy.plan.ownership.precedence import possibly_joinable
 from policy.plan.ownership.provenance import without_unproven
 from policy.plan.ownership.ranking import ranked
-from policy.plan.ownership.restored_instances import earlier_instance, may_be_restored
 from policy.plan.ownership.returning import may_be_returning, orphan_digest, orphans_of
 from policy.plan.producers.sharers import narrowed
 from policy.record_index import RecordIndex
@@ -44,8 +44,7 @@ async def observe_targets(
     live_reader = _live_reader(plan_ctx, inputs.parent, inputs.actor)
     desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
     staying = await _desired_items(plan_ctx, live_reader, parent, desired, records, request, rendering.observed)
-    if inputs.intent.instance is not None:
-        staying = await _with_earlier_instances(live_reader, parent, staying, request.now)
+    staying = await target_hooks_of(parent).with_restored(live_reader, parent, staying, request.now)
 
     hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
     keys = records.of(None if request.frozen else request.units)
@@ -71,23 +70,6 @@ async def observe_records(
         _unrendered_item(plan_ctx, live_reader, parent, record, known=True, request=request) for record in wanted
     )
     return [await with_succession(plan_ctx, parent, item, request.now) for item in items]
-
-
-async def _with_earlier_instances(live_reader: LiveReader, parent: Parent, items: list[Item], now: datetime) -> list[Item]:
-    candidates = (item for item in items if may_be_restored(item, parent))
-    found = await gathered(_with_earlier_instance(live_reader, parent, item, now) for item in candidates)
-    by_key = {item.key: item for item in found}
-    return [by_key.get(item.key, item) for item in items]
-
-
-async def _with_earlier_instance(live_reader: LiveReader, parent: Parent, item: Item, now: datetime) -> Item:
-    """Add the instance that had applied the item before a restore. That needs more metadata than `Live` has."""
-    assert item.desired is not None  # noqa: S101 - only desired targets are taken over
-    try:
-        found = await read_metadata(live_reader.reader, resource_of(item.desired), item.key, live_reader.actor)
-    except Problem as problem:
-        return replace(item, condition=await live_reader.explain(problem))
-    return replace(item, restored=earlier_instance(found, item.record, parent, live_reader.exists, now) if found else None)
 
 
 def _is_requested(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> bool:

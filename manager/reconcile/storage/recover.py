@@ -8,7 +8,6 @@ from apis.kind import Parent
 from apis.meta import PARENT_PREFIX, PROTECTED, Key, Manifest, Ref
 from apis.problems import Forbidden, Gone
 from apis.record import Record
-from apis.stakater.marks import INSTANCE_UID
 from manager.kube.interfaces import Cluster, Resource
 from policy.ssa.ownership import entry_of, observe
 
@@ -21,8 +20,8 @@ async def recover(
     The policy is unknown until the next apply. Until then, pruning deletes a created target and releases an adopted one.
     """
     selectors = [f"{PARENT_PREFIX}{parent.uid}"]
-    if parent.traits.finalizes_targets:
-        selectors.append(f"{INSTANCE_UID}={parent.uid}")
+    if label := parent.traits.uid_label:
+        selectors.append(f"{label}={parent.uid}")
     if kinds is None:
         kinds = await cluster.served()
 
@@ -44,7 +43,7 @@ async def recover(
 def _recover_record(manifest: Manifest, resource: Resource, parent: Parent) -> Record | None:
     live = observe(manifest)
     mine = live.held_by(parent.manager)
-    if mine is None and not _is_from_template_operator(manifest, parent):
+    if mine is None and not _has_uid_label(manifest, parent):
         return None
 
     protected = PROTECTED in (manifest["metadata"].get("labels") or {})
@@ -62,7 +61,8 @@ def _recover_record(manifest: Manifest, resource: Resource, parent: Parent) -> R
     )
 
 
-def _is_from_template_operator(manifest: Manifest, parent: Parent) -> bool:
-    """Whether Template Operator applied the object for this v2 instance. Its field manager then owns the instance's label."""
+def _has_uid_label(manifest: Manifest, parent: Parent) -> bool:
+    """Whether another controller has applied the object for this parent. Their common field manager then owns the label."""
+    label = parent.traits.uid_label
     owned = (entry_of(manifest, parent.manager) or {}).get("f:metadata", {}).get("f:labels", {})
-    return f"f:{INSTANCE_UID}" in owned and (manifest["metadata"].get("labels") or {}).get(INSTANCE_UID) == parent.uid
+    return f"f:{label}" in owned and (manifest["metadata"].get("labels") or {}).get(label) == parent.uid

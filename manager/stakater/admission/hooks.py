@@ -14,11 +14,11 @@ The webhook for garbage collection has a separate one, because some clusters ref
 
 from collections.abc import Mapping, Sequence
 
+from apis.instance_keys import STRICT
 from apis.intent import Family
 from apis.kind import EVERY, NATIVE, Kind, kinds, parents
 from apis.meta import MANAGED, Manifest
 from apis.stakater import V2
-from apis.stakater.marks import STRICT
 from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_A_PERMIT, NOT_SYSTEM, VALIDATING
 from manager.admission.restores import UPDATES_FROM_BACKUP
 from manager.admission.webhooks import EVERYWHERE, Place, WebhookScope, configuration, webhook

@@ -10,9 +10,9 @@ from manager.reconcile.planning.plan_context import PlanRequest
 from manager.reconcile.planning.planner import propose_nothing
 from manager.reconcile.state import ParentState
 from policy.plan.decide import Decision, Owner
-from policy.plan.ownership.kept import is_kept, own_controller
 from policy.ssa.entries import pinned
 from policy.ssa.ownership import without_owner
+from policy.stakater.kept import is_kept, own_controller
 from policy.upgrade.instances import REFERENCES_CHECKED, needs_reference_check
 
 log = structlog.get_logger("copyhold")

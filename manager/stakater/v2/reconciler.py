@@ -14,10 +14,10 @@ from functools import partial
 
 import structlog
 
+from apis.instance_keys import OUTPUT_FINALIZER
 from apis.meta import Key, Manifest
 from apis.problems import Problem, Unavailable
 from apis.reasons import Reason
-from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.stakater.v2status import FallbackReason
 from manager.reconcile.applying.apply import (
     MAX_ATTEMPTS,

@@ -2,9 +2,9 @@
 
 from collections.abc import Collection, Sequence
 
+from apis.instance_keys import OUTPUT_FINALIZER
 from apis.intent import Deletion
 from apis.meta import GROUP
-from apis.stakater.marks import OUTPUT_FINALIZER
 from policy.plan.messages.failures import some
 from policy.ssa.payload import Desired
 

@@ -34,7 +34,7 @@ VELERO_LABEL = RESTORE_LABEL
 
 
 def origin_title(parent: Parent) -> str:
-    """The parent's name in the origin annotation. Template instances write no origin: see `restored_instances.py`."""
+    """The parent's name in the origin annotation. Template instances write no origin."""
     kind = parent.kind
     if not kind.traits.native_status or not kind.origins:
         return ""

@@ -2,8 +2,31 @@
 
 from apis.meta import Manifest
 from apis.reasons import Reason
+from apis.values import value_class
 from policy.plan.decision import Decision, Owner, Verb
-from policy.ssa.payload import payload
+from policy.ssa.payload import Desired, payload
+
+
+@value_class
+class PreparedApply:
+    """An apply (`body`) and the JSON patch to send `before` it, if any. `decision.created` reflects the live object."""
+
+    decision: Decision
+    body: Manifest
+    before: tuple[Manifest, ...] = ()
+    merged: frozenset[str] = frozenset()  # the paths of merged lists, which are taken over even without `force`
+    previous: frozenset[str] = frozenset()  # the field managers whose values the apply may overwrite
+    found: Manifest | None = None  # the object, if the apply must record the fields that it adds to it
+
+
+@value_class
+class Draft:
+    """An apply to an existing object, before its ignored paths and merged lists are filled in."""
+
+    desired: Desired
+    found: Manifest  # the object, with the managedFields that it has after the patch
+    created: bool
+    before: tuple[Manifest, ...] = ()  # the JSON patch to send first
 
 
 def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:

@@ -9,7 +9,8 @@ from policy.kube.contents import has_data
 from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.messages.failures import some
 from policy.plan.ownership.exceptions import can_record, may_have_exceptions, overridable
-from policy.plan.writing.write_options import PreparedApply, records_added_fields
+from policy.plan.writing.apply_body import PreparedApply
+from policy.plan.writing.write_options import records_added_fields
 from policy.ssa.added_fields import ending_fields, without_later_owners
 from policy.ssa.baseline_values import (
     Values,

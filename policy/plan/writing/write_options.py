@@ -2,53 +2,36 @@
 
 | Option | What is sent |
 | --- | --- |
-| `retain` | the owned fields, merge-patched with the manifest (RFC 7386): a dropped field stays, and null removes it |
-| `retain` or `owner` | first a patch of managedFields, so that dropped data keys and list entries are removed |
 | `ignore` | at these paths, only the fields that are still owned, so that another client's changes stay |
-| `owner` | the owner reference, if Copyhold created the object; nothing if the object has another controller |
-| `stays` | no owner reference; first a patch that removes an earlier one |
-| `yields` | first a patch that turns the named controller into a plain owner |
 | `policy.mergeLists` | the live lists with the parent's entries; first a patch for the lists that it no longer merges |
+
+`PlanHooks.draft_apply` handles the options that only one kind of parent sets.
 """
 
-from base64 import b64encode
 from dataclasses import replace
-from itertools import chain, product
+from itertools import product
 from typing import Any
 
-from apis.intent import Deletion, WriteOptions
+from apis.intent import Deletion
 from apis.meta import GROUP, LISTS_PREFIX, Manifest, text_at
-from apis.problems import Blocked, Conflict
+from apis.problems import Conflict
 from apis.reasons import Reason
-from apis.stakater.marks import HELM_RESOURCE_POLICY
-from apis.values import value_class
 from policy.kube import velero
 from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.writing.apply_body import to_apply
-from policy.ssa.dropped import data_fields, unshared
+from policy.plan.hooks import hooks_of
+from policy.plan.writing.apply_body import PreparedApply, to_apply
+from policy.ssa.dropped import unshared
 from policy.ssa.entries import UNKNOWN, Entries, pinned, reclaimed, replacing
 from policy.ssa.field_sets import as_tree, fields_of
 from policy.ssa.ignore_fields import ignoring
 from policy.ssa.merge_lists import Lists, Member, atomic, is_anothers, leave, lists_in, merged
-from policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer, without_owner
+from policy.ssa.ownership import controller_of, entry_of, extract, without_owner
 from policy.ssa.paths import parse
 from policy.ssa.payload import SERVER_SET, Desired, is_mark, payload
 from policy.ssa.predecessor import replication_marks
 from policy.ssa.retention import Retention
 from policy.ssa.simulate import same
 from policy.ssa.writers import WIPED
-
-
-@value_class
-class PreparedApply:
-    """An apply (`body`) and the JSON patch to send `before` it, if any. `decision.created` reflects the live object."""
-
-    decision: Decision
-    body: Manifest
-    before: tuple[Manifest, ...] = ()
-    merged: frozenset[str] = frozenset()  # the paths of merged lists, which are taken over even without `force`
-    previous: frozenset[str] = frozenset()  # the field managers whose values the apply may overwrite
-    found: Manifest | None = None  # the object, if the apply must record the fields that it adds to it
 
 
 def needs_live_object(decision: Decision) -> bool:
@@ -146,34 +129,24 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     """Build an Adopt or Apply for this live object. `stored`: see `prepare_create`. Raises Blocked (ControllerTaken)."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied
-    created, before = _resolve_controller(decision, desired, found)
     fields = entry_of(found, owner.manager) or {}
-    desired = _with_kept_values(decision, desired, found, fields)
-    manifest = desired.manifest
-
-    item = replace(decision.item, desired=desired)
-    alone = as_sole_owner(replace(decision, item=item), owner, found)
-    if alone != found:
-        before += replacing(found, alone["metadata"]["managedFields"])
-        found = alone
-
-    if desired.write_options.retain:
-        retained = _retained(decision, extract(found, fields), manifest)
-        manifest = retain_fields(_without_added_metadata(retained, desired), manifest, desired.nulls)
-        before += _removals(found, owner.manager, desired.nulls)
+    draft = hooks_of(owner).draft_apply(decision, desired, owner, found)
+    found = draft.found
+    created = draft.created
+    manifest = draft.desired.manifest
     if ignored := _ignored_paths(decision, desired):
         for path in ignored:
             manifest = ignoring(manifest, found, fields, parse(path))
-        manifest = restore_identity(_without_added_metadata(manifest, desired), desired.manifest, desired.write_options.keep)
+        manifest = restore_identity(without_added_metadata(manifest, desired), desired.manifest, desired.write_options.keep)
 
     wanted = atomic({**lists_in(manifest, desired.policy.merge_lists), **(stored or {})}, found)
     keep_unowned = _has_unowned_keys(replace(decision, created=created))
-    before += leave(found, member(decision, owner), merging=wanted, manifest=manifest, keep_unowned=keep_unowned)
+    leaving = leave(found, member(decision, owner), merging=wanted, manifest=manifest, keep_unowned=keep_unowned)
     manifest = merged(manifest, wanted, found, member(decision, owner))
 
     uid = found["metadata"]["uid"]
     version = found["metadata"]["resourceVersion"]
-    desired = replace(desired, manifest=manifest)
+    desired = replace(draft.desired, manifest=manifest)
     body = payload(desired, owner.parent, owner.account, created=created, uid=uid, version=version, title=owner.title)
 
     # A change of other entries in a merged list is not a repair, and must not count towards Contested.
@@ -181,32 +154,7 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     reason = Reason.CHANGED if only_other_entries else decision.reason
     decision = replace(decision, created=created, reason=reason)
     shared = frozenset(path for path in wanted if not is_anothers(found, member(decision, owner), path))
-    return PreparedApply(decision, body, tuple(pinned(found, before)), shared)
-
-
-def _retained(decision: Decision, applied: Manifest, manifest: Manifest) -> Manifest:
-    """The applied fields that stay if the manifest lacks them. Those that pass from another parent do not."""
-    if decision.item.offered_by:
-        return {}
-    dropped = (*((name,) for name in data_fields(manifest)), ("metadata", "annotations", HELM_RESOURCE_POLICY))
-    retained: Manifest = without(applied, dropped)
-    return retained
-
-
-def _with_kept_values(decision: Decision, desired: Desired, found: Manifest, fields: Manifest) -> Desired:
-    """With `kept_values`, add the values that are left in the target, if only the upgrade or a repair would remove them."""
-    kept = desired.write_options.kept_values
-    record = decision.item.record
-    if kept is None or record is None or not desired.write_options.retain:
-        return desired
-
-    owned = extract(found, fields)
-    texts = [*kept, *(b64encode(text.encode()).decode() for text in kept)]
-    nulls = tuple(path for path in desired.nulls if _at(owned, path) not in texts)
-    if record.payload != desired.digest and nulls == desired.nulls:
-        return desired
-    keys = {name: owned[name] for name in data_fields(desired.manifest) if name in owned}
-    return replace(desired, manifest=retain_fields(keys, desired.manifest, nulls), nulls=nulls)
+    return PreparedApply(decision, body, tuple(pinned(found, [*draft.before, *leaving])), shared)
 
 
 def as_sole_owner(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
@@ -231,9 +179,9 @@ def marks_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
         if (controller := controller_of(found)) and controller["uid"] != (desired.write_options.owner or {}).get("uid"):
             desired = replace(desired, write_options=replace(desired.write_options, owner=None))  # only one controller is allowed
     elif decision.former:  # the entry may be lost: own the rendered fields again, with their live values
-        manifest = _merge(_scalars_at(found, desired.manifest), manifest)
+        manifest = merge_maps(_scalars_at(found, desired.manifest), manifest)
 
-    manifest = _without_added_metadata(manifest, desired)
+    manifest = without_added_metadata(manifest, desired)
     metadata = manifest["metadata"] | {
         name: found["metadata"][name] for name in ("name", "namespace") if name in found["metadata"]
     }
@@ -282,40 +230,6 @@ def restore_identity(manifest: Manifest, wanted: Manifest, keep: tuple[str, ...]
     return {**manifest, "apiVersion": wanted["apiVersion"], "kind": wanted["kind"], "metadata": {**metadata, **fixed}}
 
 
-def _resolve_controller(decision: Decision, desired: Desired, found: Manifest) -> tuple[bool, list[Manifest]]:
-    """Whether the object counts as created, and the patch that allows the new controller reference."""
-    write_options = desired.write_options
-    controller = controller_of(found)
-    if write_options.owner is None or controller is None:
-        return decision.created, []
-    if controller["uid"] == write_options.owner["uid"]:
-        return True, without_owner(found, controller["uid"]) if write_options.stays else []
-    if decision.created and decision.item.offered_by:
-        return True, without_owner(found, controller["uid"])
-    if _yields(write_options, controller):
-        at = found["metadata"]["ownerReferences"].index(controller)
-        return True, [{"op": "replace", "path": f"/metadata/ownerReferences/{at}/controller", "value": False}]
-    if not decision.created or write_options.stays:
-        return decision.created, []
-    message = (
-        f"{decision.key}: metadata.ownerReferences: {controller['kind']} {controller['name']} is already its controller: "
-        "give the target another name, or remove that owner reference; an instance hands the object over when it is deleted"
-    )
-    raise Blocked(Reason.CONTROLLER_TAKEN, message)
-
-
-def _yields(write_options: WriteOptions, controller: Manifest) -> bool:
-    return (controller.get("apiVersion"), controller.get("kind"), controller.get("name")) == write_options.yields
-
-
-def retain_fields(owned: Any, manifest: Any, nulls: tuple[tuple[str, ...], ...]) -> Any:
-    """Merge the manifest into the owned fields as in RFC 7386. `nulls` are the paths of the manifest's nulls.
-
-    A null removes only owned fields. `data: null` therefore does not remove what `stringData` provides.
-    """
-    return _merge(without(owned, nulls), manifest)
-
-
 def without(value: Any, paths: tuple[tuple[str, ...], ...]) -> Any:
     """A copy of the value without these paths."""
     for path in paths:
@@ -323,10 +237,11 @@ def without(value: Any, paths: tuple[tuple[str, ...], ...]) -> Any:
     return value
 
 
-def _merge(owned: Any, manifest: Any) -> Any:
+def merge_maps(owned: Any, manifest: Any) -> Any:
+    """The manifest, with the keys that only the owned maps have."""
     if not (isinstance(owned, dict) and isinstance(manifest, dict)):
         return manifest
-    return owned | {key: _merge(owned.get(key), value) for key, value in manifest.items()}
+    return owned | {key: merge_maps(owned.get(key), value) for key, value in manifest.items()}
 
 
 def _remove_path(value: Any, path: tuple[str, ...]) -> Any:
@@ -337,7 +252,7 @@ def _remove_path(value: Any, path: tuple[str, ...]) -> Any:
     return value | {path[0]: _remove_path(value[path[0]], path[1:])}
 
 
-def _without_added_metadata(owned: Manifest, desired: Desired) -> Manifest:
+def without_added_metadata(owned: Manifest, desired: Desired) -> Manifest:
     """The owned fields without those that each apply adds again: identity, Copyhold's keys and the owner reference."""
     metadata = {key: value for key, value in (owned.get("metadata") or {}).items() if key not in SERVER_SET}
     for place in ("labels", "annotations"):
@@ -347,44 +262,3 @@ def _without_added_metadata(owned: Manifest, desired: Desired) -> Manifest:
         uid = desired.write_options.owner["uid"]
         metadata["ownerReferences"] = [owner for owner in metadata["ownerReferences"] if owner["uid"] != uid]
     return owned | {"metadata": metadata}
-
-
-def _removals(found: Manifest, holder: str, nulls: tuple[tuple[str, ...], ...]) -> list[Manifest]:
-    """The patch for nulls on fields that other field managers own. Omitting a field removes it only for its sole owner."""
-    there = chain.from_iterable(_removable_paths(_at(found, null), null) for null in nulls)
-    entries = found["metadata"].get("managedFields") or ()
-    ours = entry_of(found, holder) or {}
-    sent = field_manager(holder)
-    theirs = [entry.get("fieldsV1") or {} for entry in entries if entry.get("manager") != sent]
-
-    def needs_patch(path: tuple[str, ...]) -> bool:
-        return not _owns(ours, path) or any(_owns(fields, path) for fields in theirs)
-
-    return [{"op": "remove", "path": pointer(path)} for path in there if needs_patch(path)]
-
-
-def _removable_paths(value: Any, path: tuple[str, ...]) -> list[tuple[str, ...]]:
-    """The paths that a null removes from this value. Copyhold's labels and annotations are never removed."""
-    if value in (None, {}):
-        return []
-    if path[0] == "metadata" and isinstance(value, dict) and any(map(is_mark, value)):
-        return [(*path, key) for key in value if not is_mark(key)]
-    return [path]
-
-
-def _owns(fields: Manifest, path: tuple[str, ...]) -> bool:
-    """Whether a field set owns this path, a path below it, or an atomic value that contains it."""
-    for key in path:
-        inner = fields.get(f"f:{key}")
-        if inner is None:
-            return False
-        if not any(name != "." for name in inner):
-            return True
-        fields = inner
-    return True
-
-
-def _at(value: Any, path: tuple[str, ...]) -> Any:
-    for key in path:
-        value = value.get(key) if isinstance(value, dict) else None
-    return value

@@ -3,15 +3,14 @@
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
 
+from apis.instance_keys import INSTANCE_REF
 from apis.kind import Parent
 from apis.meta import Key, Manifest, text_at
 from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.record import Record
-from apis.stakater.marks import INSTANCE_REF
 from apis.values import value_class
 from policy.kube.velero import RESTORE_LABEL
-from policy.plan.ownership.restored_instances import earlier_instance
 from policy.ssa.masking import is_secret
 from policy.ssa.ownership import entry_of, extract, may_exist, observe
 from policy.ssa.payload import LAST_APPLIED, normalise
@@ -19,6 +18,7 @@ from policy.stakater.generated.fields import Objects, RenderedObject, changed_pa
 from policy.stakater.generated.preserved import with_dropped_keys
 from policy.stakater.generated.status import MAX_NAMED
 from policy.stakater.generated.stored import StoredRendering
+from policy.stakater.restored_instances import earlier_instance
 
 _TOKEN_TYPE = "kubernetes.io/service-account-token"  # noqa: S105 - the type of a Secret
 

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from apis.instance_keys import OUTPUT_FINALIZER
 from apis.meta import MANAGED, PARENT_PREFIX, Key
-from apis.stakater.marks import OUTPUT_FINALIZER
 from manager.reconcile.planning.index import TargetIndex
 from policy.ssa.ownership import Holding, Live, observe
 from tests.support import build

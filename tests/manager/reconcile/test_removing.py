@@ -4,12 +4,12 @@ from dataclasses import replace
 
 import pytest
 
+from apis.instance_keys import DELETION_POLICY, OUTPUT_FINALIZER
 from apis.intent import WriteOptions
 from apis.meta import LISTS_PREFIX, ORPHANED, OVERRIDDEN_PREFIX, PARENT_PREFIX
 from apis.problems import Blocked, Forbidden, Invalid, QuotaExceeded, Rejected, Stale
 from apis.reasons import Reason
 from apis.record import PendingChange
-from apis.stakater.marks import DELETION_POLICY, OUTPUT_FINALIZER
 from manager.reconcile.actions.applying import _undo
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.actions.removing import orphan, release, remove

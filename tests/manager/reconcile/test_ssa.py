@@ -5,11 +5,11 @@ from typing import Any, cast
 import orjson
 import pytest
 
+from apis.instance_keys import OUTPUT_FINALIZER
 from apis.intent import WriteOptions
 from apis.meta import Manifest
 from apis.problems import Stale
 from apis.reasons import Reason
-from apis.stakater.marks import OUTPUT_FINALIZER
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.applying.ssa import dry_run, let_loose, prepare, send
 from policy.plan.decide import Decision, Verb

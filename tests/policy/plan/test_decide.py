@@ -6,13 +6,14 @@ from typing import Any
 
 import pytest
 
+from apis.instance_keys import OUTPUT_FINALIZER
 from apis.intent import Creation, WriteOptions
 from apis.problems import Blocked, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
-from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.traits import LIBRARY_OWNER, PERMIT, RESOURCE, V1_INSTANCE, V2_INSTANCE, Traits
 from manager.reconcile.applying.executor import ACTIONS
+from manager.reconcile.target_hooks import TargetHooks
 from policy.plan.decide import PRUNES, TABLE, WRITES, Decision, Item, Owner, Row, Verb, column_of, decide
 from policy.plan.hooks import PlanHooks
 from policy.plan.ownership.peers import Proof
@@ -809,6 +810,7 @@ def test_each_cell_of_a_row_can_be_reached(relation: Relation) -> None:
 @pytest.mark.parametrize("traits", [RESOURCE, PERMIT, LIBRARY_OWNER, V1_INSTANCE, V2_INSTANCE])
 def test_the_hooks_of_each_kind_exist(traits: Traits) -> None:
     assert issubclass(resolve_name(traits.plan_hooks), PlanHooks)
+    assert issubclass(resolve_name(traits.target_hooks), TargetHooks)
 
 
 def test_every_verb_has_an_action() -> None:

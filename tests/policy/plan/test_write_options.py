@@ -12,14 +12,17 @@ from apis.meta import MANAGED, PARENT_PREFIX, Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
 from policy.plan.decide import Decision, Verb
-from policy.plan.writing.write_options import PreparedApply, needs_live_object, prepare_apply, retain_fields
+from policy.plan.writing.apply_body import PreparedApply
+from policy.plan.writing.write_options import needs_live_object, prepare_apply
 from policy.ssa.ownership import observe
 from policy.ssa.payload import Desired, normalise, nulls
+from policy.stakater.v1apply import retain_fields
 from tests.support.build import INSTANCE, ME, OWNER, applied, entry, item, live, stored, want
 
 OWNED: Manifest = {"apiVersion": "g/v1", "kind": "Instance", "name": "one", "uid": "uid-owner", "controller": True}
 LEGACY: Manifest = {"apiVersion": "old/v1", "kind": "Instance", "name": "one", "uid": "uid-old", "controller": True}
 RETAIN = WriteOptions(retain=True)
+V1 = replace(OWNER, native=False)
 
 
 def desired(body: Manifest, write_options: WriteOptions = RETAIN, kind: str = "ConfigMap") -> Desired:
@@ -28,7 +31,7 @@ def desired(body: Manifest, write_options: WriteOptions = RETAIN, kind: str = "C
     return replace(of, manifest=normalise(of.manifest), nulls=tuple(nulls(of.manifest)))
 
 
-def sent(of: Desired, found: Manifest, verb: Verb = Verb.APPLY, *, created: bool = True, owner: Any = OWNER) -> PreparedApply:
+def sent(of: Desired, found: Manifest, verb: Verb = Verb.APPLY, *, created: bool = True, owner: Any = V1) -> PreparedApply:
     """The requests for this decision and this live object."""
     return prepare_apply(Decision(item(of, observe(found)), verb, Reason.CHANGED, created=created), owner, found)
 

@@ -7,9 +7,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from apis.instance_keys import OUTPUT_FINALIZER, STRICT
 from apis.meta import MANAGED, PARENT_PREFIX, Manifest
 from apis.stakater import V2, V2_VERSION
-from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
 from policy.stakater.drift import OwningInstance, RequestedChange, claim, denial
 from policy.stakater.v2labels import INSTANCE_UID
 from tests.support.outputs import ACCOUNT, UID, output

@@ -6,10 +6,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from apis.instance_keys import OUTPUT_FINALIZER
 from apis.intent import Creation, WriteOptions
 from apis.problems import Problem, Unavailable
 from apis.reasons import Reason
-from apis.stakater.marks import OUTPUT_FINALIZER
 from policy.plan.decide import PRUNES, Decision, Item, Owner, Verb, decide
 from policy.plan.ownership.peers import Proof
 from policy.plan.records import settle

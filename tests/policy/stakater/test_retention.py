@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from apis.stakater.marks import DELETION_POLICY, HELM_RESOURCE_POLICY
+from apis.instance_keys import DELETION_POLICY, HELM_RESOURCE_POLICY
 from policy.plan.decide import Verb, decide
 from policy.ssa.retention import Retention, retention_of
 from policy.stakater.v2labels import is_stamp

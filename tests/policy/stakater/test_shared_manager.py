@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
+from apis.instance_keys import OUTPUT_FINALIZER, STRICT
 from apis.meta import MANAGED, PARENT_PREFIX, Manifest
-from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
 from policy.ssa.ownership import Holding, applied_by, entry_of, field_manager, observe, orphan_patch, without_finalizer
 from tests.support.build import ME, OTHER, SHARED_MANAGER, applied, entry, stored
 

@@ -12,7 +12,8 @@ KUBERNETES = ("manager/apimachinery/", "manager/embedded/", "policy/cel/")
 """These packages repeat the messages of Kubernetes."""
 
 PARENTS = re.compile(
-    r"policy/(account|tenancy|inventory|record_index|apply/|health/|plan/|rbac/|removal/|rollout/|ssa/|\w+/plan_hooks|upgrade/parents)"
+    r"policy/(account|tenancy|inventory|record_index|apply/|health/|plan/|rbac/|removal/|rollout/|ssa/|upgrade/parents)"
+    r"|policy/(\w+/plan_hooks|stakater/v1apply)"
     r"|manager/(admission/|controller/|dryrun/|reconcile/|client/(apply/|inspect/(?!explain)|install/(release|left_behind)))"
     r"|manager/cli/(apply/|plan|rbac|release)"
 )

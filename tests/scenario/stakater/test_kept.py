@@ -3,7 +3,7 @@
 import pytest
 import yaml
 
-from apis.stakater.marks import HELM_RESOURCE_POLICY
+from apis.instance_keys import HELM_RESOURCE_POLICY
 from tests.helm.assets import find
 from tests.scenario.cases import widgets
 from tests.support.api import eventually, ref

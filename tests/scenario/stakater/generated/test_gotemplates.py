@@ -5,9 +5,9 @@ from typing import Any
 
 import pytest
 
+from apis.instance_keys import INSTANCE_REF
 from apis.meta import KEEP_GENERATED, ROTATE_GENERATED
 from apis.problems import Forbidden
-from apis.stakater.marks import INSTANCE_REF
 from manager.kube.client import ApiCluster
 from manager.stakater.generated.store import sweep_renderings
 from tests.scenario.stakater.generated.database import GOTEMPLATE, Database

@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.stakater.marks import STRICT
+from apis.instance_keys import STRICT
 from policy.stakater.v2labels import INSTANCE_NAME, INSTANCE_REF, INSTANCE_UID
 from tests.support.api import Manifest
 from tests.support.templates import OUTPUT_FINALIZER, TemplateStage

@@ -1,9 +1,13 @@
-"""The finalizer, labels and annotations that v2 targets have in addition to Copyhold's usual ones."""
+"""The finalizer, labels and annotations that v2 targets have in addition to Copyhold's usual ones.
+
+Every parent must recognise them, even if Template Operator's APIs are disabled.
+"""
 
 from apis.meta import GROUP
-from apis.optional_kinds import V2, V2_INSTANCE
 
-OUTPUT_FINALIZER = V2_INSTANCE.target_finalizer
+V2 = "templates.v2.stakater.com"
+
+OUTPUT_FINALIZER = f"{V2}/template-instance-resource"
 """Set on every v2 target until its instance releases it. The name is from Template Operator's documentation."""
 
 INSTANCE_UID = f"{V2}/instance-uid"

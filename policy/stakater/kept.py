@@ -11,10 +11,8 @@ from policy.ssa.retention import Retention
 
 
 def retention(item: Item, live: Live, owner: Owner) -> Retention:
-    """What the instance does with a target that it no longer wants. Other parents have only `policy.deletion`."""
+    """What the instance does with a target that it no longer wants."""
     record = item.record
-    if owner.traits.native_status:
-        return Retention.DELETE
     if item.key[:2] == CRD and record is not None and not record.templated:
         return Retention.KEEP
     if owner.traits.finalizes_targets:
@@ -35,7 +33,7 @@ def is_kept(item: Item, owner: Owner) -> bool:
 def own_controller(found: Manifest, owner: Owner) -> str:
     """The UID in the controller reference that a v1 instance has set, to itself or to its Template. "" if there is none."""
     controller = controller_of(found)
-    if controller is None or owner.traits.native_status or owner.traits.finalizes_targets:
+    if controller is None or owner.traits.finalizes_targets:
         return ""
     uid: str = controller["uid"]
     is_applied = at(entry_of(found, owner.manager) or {}, reference_path(uid)) is not None

@@ -4,13 +4,13 @@ from dataclasses import replace
 
 import pytest
 
+from apis.instance_keys import OUTPUT_FINALIZER
 from apis.intent import WriteOptions
 from apis.meta import Ref
-from apis.stakater.marks import OUTPUT_FINALIZER
 from policy.plan.decide import Verb, decide
-from policy.plan.ownership.kept import own_controller
 from policy.ssa.ownership import reference_path
 from policy.ssa.retention import Retention
+from policy.stakater.kept import own_controller
 from policy.stakater.plan_hooks import is_installed_by_another
 from tests.support.build import INSTANCE, ME, OTHER, OWNER, hold, item, live, record, want
 
@@ -51,7 +51,7 @@ def test_the_annotation_keeps_only_what_a_v1_instance_has_rendered_and_created(c
 
 @pytest.mark.parametrize(
     ("owner", "uid", "applied", "expected"),
-    [(V1, ME, False, ME), (V1, OTHER, True, OTHER), (V1, OTHER, False, ""), (OWNER, ME, True, ""), (INSTANCE, ME, True, "")],
+    [(V1, ME, False, ME), (V1, OTHER, True, OTHER), (V1, OTHER, False, ""), (INSTANCE, ME, True, "")],
 )
 def test_only_the_reference_of_a_v1_instance_is_removed(owner, uid, applied, expected):
     metadata, references, key = reference_path(uid)

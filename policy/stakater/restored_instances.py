@@ -7,10 +7,10 @@ a user who can forge it can also edit or delete the object.
 from collections.abc import Callable
 from datetime import datetime
 
+from apis.instance_keys import INSTANCE_REF
 from apis.kind import Parent
 from apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, Manifest
 from apis.record import Record
-from apis.stakater.marks import INSTANCE_REF
 from policy.plan.decide import Item
 from policy.plan.ownership.restore import VELERO_LABEL, age, is_restored, was_restored
 from policy.ssa.origin import Origin

@@ -8,7 +8,7 @@ import pytest
 from apis.meta import ORIGIN_PREFIX, PARENT_PREFIX, Manifest, Ref
 from apis.record import Record
 from policy.plan.ownership.restore import VELERO_LABEL
-from policy.plan.ownership.restored_instances import earlier_instance
+from policy.stakater.restored_instances import earlier_instance
 from tests.support.instances import single, spread
 
 NOW = datetime(2026, 1, 2, tzinfo=UTC)
