@@ -22,8 +22,6 @@ class Traits:
     target_hooks: str = "manager.reconcile.target_hooks:TargetHooks"  # the class with its own reads and writes of targets
 
 
-_PERMIT_HOOKS = "policy.permits.plan_hooks:PermitHooks"
-
 RESOURCE = Traits()
 PERMIT = Traits(
     temporary=True,
@@ -31,7 +29,8 @@ PERMIT = Traits(
     has_groups=False,
     all_or_nothing=True,
     hands_over=False,
-    plan_hooks=_PERMIT_HOOKS,
+    plan_hooks="policy.permits.plan_hooks:PermitHooks",
+    target_hooks="manager.permits.targets.target_hooks:PermitTargets",
 )
 LIBRARY_OWNER = Traits(in_controller=False, hands_over=False, plan_hooks="policy.library_hooks:LibraryHooks")
 V1_INSTANCE = Traits(

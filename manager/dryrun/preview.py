@@ -39,11 +39,11 @@ from manager.reconcile.applying.writing import check_recreate
 from manager.reconcile.planning.creation import check_creation
 from manager.reconcile.planning.live import resource_of
 from policy.plan.decide import Decision, Owner, Verb
+from policy.plan.hooks import hooks_of
 from policy.plan.messages.denials import rbac_remedy
 from policy.plan.ownership.precedence import unyielding
 from policy.plan.ownership.transfers import after_transfer, may_inherit, predicted_note
 from policy.plan.writing.apply_body import PreparedApply, to_apply
-from policy.plan.writing.overrides import concerns_exception, with_exception
 from policy.plan.writing.rejections import claim, leftovers, recreates, with_remedy
 from policy.plan.writing.write_options import (
     as_sole_owner,
@@ -210,7 +210,9 @@ class DryRun:
     async def _read(self, resource: Resource, decision: Decision, owner: Owner) -> Manifest | None:
         """If the controller must read the object too, the ServiceAccount's own read shows a missing permission."""
         key = decision.key
-        needs_get = needs_live_object(decision) or may_inherit(decision, owner) or concerns_exception(decision, owner)
+        needs_get = (
+            needs_live_object(decision) or may_inherit(decision, owner) or hooks_of(owner).concerns_exception(decision, owner)
+        )
         listed = self._listed.find(resource, key.namespace, key.name) if self._listed and not needs_get else None
         return listed or await self._cluster.get(resource, key.namespace, key.name, actor=actor_for(owner))
 
@@ -273,7 +275,10 @@ def _prepare(decision: Decision, owner: Owner, before: Manifest | None, stored: 
     Raises Blocked (ControllerTaken).
     """
     writing = _with_options(decision, owner, before, stored)
-    return with_exception(writing, owner, before) if before is not None and concerns_exception(decision, owner) else writing
+    hooks = hooks_of(owner)
+    if before is None or not hooks.concerns_exception(decision, owner):
+        return writing
+    return hooks.with_exception(writing, owner, before)
 
 
 def _with_options(decision: Decision, owner: Owner, before: Manifest | None, stored: Lists | None) -> PreparedApply:

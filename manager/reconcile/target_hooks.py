@@ -5,16 +5,32 @@ from functools import cache
 from pkgutil import resolve_name
 
 from apis.kind import Parent
+from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
+from manager.reconcile.actions.removing import release
 from manager.reconcile.planning.live import LiveReader
-from policy.plan.decision import Item, Owner
+from manager.reconcile.planning.plan_context import PlanContext
+from manager.reconcile.planning.succession import with_offer
+from policy.plan.decision import Decision, Item, Owner
 
 
 class TargetHooks:
     """The steps of TenantResource and GlobalTenantResource. Another kind names its subclass in `Traits.target_hooks`."""
 
+    async def with_succession(self, plan_ctx: PlanContext, parent: Parent, item: Item, now: datetime) -> Item:
+        """The item, with any handover to or from another parent of its object."""
+        return await with_offer(plan_ctx, parent, item)
+
     async def with_restored(self, live_reader: LiveReader, parent: Parent, items: list[Item], now: datetime) -> list[Item]:
         """The desired items, with `Item.restored` for a kind whose targets have no origin annotation."""
         return items
+
+    async def release(self, options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
+        """The action for the verb Release."""
+        return await release(options, owner, decision)
+
+    async def after_stale(self, options: ExecuteOptions, owner: Owner, decision: Decision) -> Decision | None:
+        """The decision to execute at once for a target that has changed since planning. With None, it is planned again."""
+        return None
 
 
 def target_hooks_of(parent: Parent | Owner) -> TargetHooks:

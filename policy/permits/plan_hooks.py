@@ -1,13 +1,21 @@
 """The rules of ownership that differ for a permit."""
 
-from apis.meta import Key
+from datetime import datetime
+
+from apis.kind import Parent
+from apis.meta import Key, Manifest
 from apis.reasons import Reason
+from apis.record import Record
+from policy.permits.overrides import records_values, with_earlier_values, with_other_exceptions
 from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.hooks import PlanHooks
 from policy.plan.ownership.peers import Proof
 from policy.plan.ownership.provenance import is_managed
+from policy.plan.ownership.ranking import ParentOf
 from policy.plan.rules import delete
+from policy.plan.writing.apply_body import PreparedApply
 from policy.ssa.ownership import Live
+from policy.upgrade.permits import is_interrupted_without_origin
 
 _OF_RIVAL = (
     "has created the object, and shares it only with its follow-ups:"
@@ -17,6 +25,16 @@ _OF_RIVAL = (
 
 class PermitHooks(PlanHooks):
     """A permit shares the objects that it creates only with its follow-ups, so that its end revokes the access."""
+
+    def without_unproven(self, live: Live, key: Key, record: Record | None, parent: Parent) -> Live:
+        """A pending record may replace a missing origin."""
+        if is_interrupted_without_origin(record, parent.uid, live.earlier_permits):
+            return live
+        return super().without_unproven(live, key, record, parent)
+
+    def with_overrides(self, item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Item:
+        """A permit must know the other exceptions of its object."""
+        return with_other_exceptions(item, parent, parent_of, now)
 
     def amend(self, decision: Decision, live: Live, owner: Owner) -> Decision:
         """Refuse the object of an unrelated permit, and delete a shared object at the end."""
@@ -28,6 +46,14 @@ class PermitHooks(PlanHooks):
         if rivals and item.condition and not is_managed(item, owner):
             return Decision(item, Verb.CONFLICT, Reason.FOREIGN, f"{rivals[0].title} {_OF_RIVAL}")
         return decision
+
+    def concerns_exception(self, decision: Decision, owner: Owner) -> bool:
+        """Whether the permit must restore values at its end."""
+        return records_values(decision, owner)
+
+    def with_exception(self, writing: PreparedApply, owner: Owner, found: Manifest) -> PreparedApply:
+        """Record these values. Raises Blocked for a second exception."""
+        return with_earlier_values(writing, owner, found)
 
 
 def _outlasts_permit(item: Item) -> bool:

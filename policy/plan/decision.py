@@ -81,7 +81,7 @@ class Override:
     hold: Holding
     title: str  # with its end
     active: bool  # otherwise the parent may overwrite its fields
-    continues: bool  # it belongs to this permit's chain of follow-ups, or it ends before this booking starts
+    continues: bool = False  # it belongs to this permit's chain of follow-ups, or it ends before this booking starts
 
 
 @value_class

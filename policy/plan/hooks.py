@@ -1,11 +1,18 @@
 """The points at which a kind of parent changes the planner's rules. The planner imports none of these kinds."""
 
+from datetime import datetime
 from functools import cache
 from pkgutil import resolve_name
 
-from apis.meta import Manifest
-from policy.plan.decision import Decision, Owner
-from policy.plan.writing.apply_body import Draft
+from apis.kind import Kind, Parent
+from apis.meta import Key, Manifest
+from apis.record import Record
+from policy.plan.decision import Decision, Item, Owner
+from policy.plan.ownership.exceptions import with_overrides
+from policy.plan.ownership.provenance import without_unproven
+from policy.plan.ownership.ranking import ParentOf
+from policy.plan.writing.apply_body import Draft, PreparedApply
+from policy.plan.writing.overrides import yield_to_exceptions
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
 
@@ -15,6 +22,14 @@ _HAND_OVER = "policy.capsule.plan_hooks:HandOverHooks"
 class PlanHooks:
     """The rules of TenantResource and GlobalTenantResource. Another kind names its subclass in `Traits.plan_hooks`."""
 
+    def without_unproven(self, live: Live, key: Key, record: Record | None, parent: Parent) -> Live:
+        """The object without the parent's holding, if a user may have forged it."""
+        return without_unproven(live, key, record, parent)
+
+    def with_overrides(self, item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Item:
+        """The item with the exceptions that concern the parent."""
+        return with_overrides(item, parent, parent_of, now)
+
     def amend(self, decision: Decision, live: Live, owner: Owner) -> Decision:
         """The decision about an existing object, in place of the one from the table."""
         return decision
@@ -22,6 +37,14 @@ class PlanHooks:
     def draft_apply(self, decision: Decision, desired: Desired, owner: Owner, found: Manifest) -> Draft:
         """The manifest to apply to an object that has been read, and a patch to send first."""
         return Draft(desired, found, decision.created)
+
+    def concerns_exception(self, decision: Decision, owner: Owner) -> bool:
+        """Whether the object must be read for `with_exception`."""
+        return bool(decision.item.overrides)
+
+    def with_exception(self, writing: PreparedApply, owner: Owner, found: Manifest) -> PreparedApply:
+        """The finished apply, with the parent's part in an exception."""
+        return yield_to_exceptions(writing, owner, found)
 
     def former_owners(self, decision: Decision, owner: Owner, found: Manifest) -> set[str]:
         """The UIDs of the owner references that an orphan loses. Raises Stale if the object must be planned again."""
@@ -31,6 +54,11 @@ class PlanHooks:
 def hooks_of(owner: Owner) -> PlanHooks:
     """The hooks of a parent. They are loaded at their first use, so no caller can forget to register them."""
     return _load(_HAND_OVER if owner.predecessor else owner.traits.plan_hooks)
+
+
+def hooks_of_kind(kind: Kind) -> PlanHooks:
+    """The hooks for the stage "observe", which has no `Owner`."""
+    return _load(kind.traits.plan_hooks)
 
 
 @cache

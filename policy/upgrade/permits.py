@@ -1,9 +1,10 @@
-"""Reads the permits that release 0.1.0 has signed or denied."""
+"""Reads the permits that earlier releases have signed, denied or activated."""
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
+from apis.record import Record
 from policy.kube.conditions import ready_of
 
 
@@ -21,3 +22,8 @@ def signed_seal(seal: object) -> Manifest:
     """The field `seal` in the signed text of a requester. Release 0.1.0 stored only key and signature, and omitted it."""
     rest = {key: value for key, value in seal.items() if key not in ("key", "signature")} if isinstance(seal, Mapping) else {}
     return {"seal": rest} if rest else {}
+
+
+def is_interrupted_without_origin(record: Record | None, uid: str, earlier_permits: Collection[str]) -> bool:
+    """Earlier releases wrote no origin for a permit, which must still revoke the target of an interrupted activation."""
+    return record is not None and record.pending and uid in earlier_permits

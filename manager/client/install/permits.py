@@ -33,10 +33,10 @@ from policy.permits.approval.actors import actor_of
 from policy.permits.audit.trail import append
 from policy.permits.phases import manager_steps
 from policy.permits.phases.schedule import holds
+from policy.permits.revocation.leftovers import decide_leftover
 from policy.plan.decide import Decision, Item, Owner, Verb, decide
 from policy.plan.ownership.peers import Peer
 from policy.removal.left_behind import release_command
-from policy.removal.leftovers import decide_leftover
 from policy.ssa.ownership import observe
 from policy.ssa.permit_marks import PermitMarks, permit_marks
 

@@ -35,11 +35,11 @@ from policy.account import account_of, resolve_account
 from policy.kube.velero import is_restored_by_velero
 from policy.permits.permissions.roles import BINDINGS, ROLES
 from policy.permits.phases.schedule import is_finished, standby_delay
+from policy.permits.revocation.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
 from policy.plan.decide import Decision, Item, Owner, Verb
+from policy.plan.ownership.exceptions import grants_access
 from policy.plan.ownership.peers import Peer, Proof
-from policy.plan.ownership.succession import grants_access
 from policy.removal.left_behind import release_command
-from policy.removal.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
 from policy.ssa.ownership import Live, observe
 from policy.ssa.permit_marks import PermitMarks, permit_marks
 

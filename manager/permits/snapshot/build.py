@@ -36,9 +36,9 @@ from policy.kube.canonical import whole
 from policy.permits.phases.schedule import time_limit
 from policy.permits.phases.snapshot import Snapshot
 from policy.permits.revocation.fail_safe import NO_END, with_timers
+from policy.permits.succession import first_uid, request_name
 from policy.plan.messages.denials import see_rbac
 from policy.plan.messages.failures import located
-from policy.plan.ownership.succession import first_uid, request_name
 from policy.plan.placement import check_document
 from policy.ssa.masking import mask_targets
 

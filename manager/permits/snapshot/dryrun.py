@@ -38,9 +38,9 @@ from policy.permits.booking import after_their_end, awaits_revocation, ending_be
 from policy.permits.exceptions import override_texts, read_permission
 from policy.permits.permissions.roles import BINDINGS, Binding
 from policy.plan.decide import Decision, Verb
+from policy.plan.hooks import hooks_of
 from policy.plan.messages.remedies import field_taken
 from policy.plan.ownership.precedence import unyielding
-from policy.plan.writing.overrides import concerns_exception
 
 MAX_CONCURRENT_DRY_RUNS = 16
 """The maximum number of concurrent dry runs."""
@@ -137,12 +137,13 @@ async def _dry_run_rows(
         if preview.problem is not None:
             _raise_if_transient(preview.problem)
         found = foreseen(decision, preview)
-        if preview.result is None or not concerns_exception(decision, proposal.plan.owner):
+        owner = proposal.plan.owner
+        if preview.result is None or not hooks_of(owner).concerns_exception(decision, owner):
             return found
         async with slots:
             resource = await plan_ctx.reader.resource(preview.result["apiVersion"], preview.result["kind"])
             may_read = await _may_requester(cluster, parent, read_permission(decision.key, resource.plural))
-        texts = list(override_texts(decision, proposal.plan.owner, preview.result, plan_ctx.parent_of, may_read=may_read))
+        texts = list(override_texts(decision, owner, preview.result, plan_ctx.parent_of, may_read=may_read))
         return found | {"overrides": texts} if texts else found
 
     async def at_start(decision: Decision) -> Manifest:

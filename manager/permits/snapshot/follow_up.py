@@ -22,7 +22,7 @@ from manager.permits.snapshot.compare import CHANGES, key_of, with_fields
 from manager.permits.snapshot.layout import targets_of
 from manager.reconcile.planning.live import CreatedBy
 from policy.permits.phases.extension import data_keys, is_extended
-from policy.plan.ownership.succession import extends
+from policy.permits.succession import extends
 
 log = structlog.get_logger("copyhold")
 

@@ -10,12 +10,13 @@ from apis.reasons import Reason
 from manager.common.pacing import paced
 from manager.reconcile.actions.applying import apply, skip
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome, failure_outcome
-from manager.reconcile.actions.removing import insisting, orphan, release, remove
+from manager.reconcile.actions.removing import orphan, remove
 from manager.reconcile.applying.ssa import (
     actor_for,
     resource_for,
 )
 from manager.reconcile.planning.live import read_metadata
+from manager.reconcile.target_hooks import target_hooks_of
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
 from policy.plan.order import Plan, steps
 from policy.plan.records import settle
@@ -103,7 +104,7 @@ async def _act(options: ExecuteOptions, owner: Owner, decision: Decision) -> Out
     except Stale as problem:
         if problem.reason == Reason.VERSION_GONE:
             await _renew_entries(options, owner, decision)
-        elif (again := await insisting(options, owner, decision)) is not None:
+        elif (again := await target_hooks_of(owner).after_stale(options, owner, decision)) is not None:
             return await _act(options, owner, again)
         raise
     return await _prune_other_version(options, owner, decision)
@@ -160,6 +161,10 @@ def _former_account(owner: Owner, decision: Decision) -> str | None:
     return None if record.account in ("", owner.account) else record.account
 
 
+def _release(options: ExecuteOptions, owner: Owner, decision: Decision) -> Awaitable[Outcome]:
+    return target_hooks_of(owner).release(options, owner, decision)
+
+
 ACTIONS: dict[Verb, Callable[[ExecuteOptions, Owner, Decision], Awaitable[Outcome]]] = {
     Verb.CREATE: apply,
     Verb.ADOPT: apply,
@@ -167,6 +172,6 @@ ACTIONS: dict[Verb, Callable[[ExecuteOptions, Owner, Decision], Awaitable[Outcom
     Verb.SKIP: skip,
     Verb.CONFLICT: skip,
     Verb.REMOVE: remove,
-    Verb.RELEASE: release,
+    Verb.RELEASE: _release,
     Verb.ORPHAN: orphan,
 }

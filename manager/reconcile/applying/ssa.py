@@ -12,9 +12,9 @@ from apis.problems import Conflict, Forbidden, Rejected, Stale
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.planning.live import read_metadata, resource_of
 from policy.plan.decide import Decision, Owner
+from policy.plan.hooks import hooks_of
 from policy.plan.ownership.precedence import is_restricted, unyielding
 from policy.plan.writing.apply_body import PreparedApply, to_apply
-from policy.plan.writing.overrides import concerns_exception, with_exception
 from policy.plan.writing.write_options import (
     may_release_maps,
     needs_live_object,
@@ -163,7 +163,7 @@ async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> Prepare
 
     Raises Blocked (ControllerTaken), Stale if the object was replaced since planning, and the problems of reading.
     """
-    required = needs_live_object(decision) or concerns_exception(decision, owner)
+    required = needs_live_object(decision) or hooks_of(owner).concerns_exception(decision, owner)
     reads = required or may_release_maps(decision) or records_added_fields(decision, owner)
     if reads and (found := await try_read(cluster, owner, decision, required=required)):
         return await _prepare_for(cluster, owner, decision, found)
@@ -180,9 +180,10 @@ async def _prepare_for(cluster: Cluster, owner: Owner, decision: Decision, found
         writing = prepare_apply(decision, owner, found, await stored_entries(cluster, owner, decision, found))
     else:
         writing = prepare_pinned(decision, owner, found)
-    if concerns_exception(decision, owner):
+    hooks = hooks_of(owner)
+    if hooks.concerns_exception(decision, owner):
         check_unchanged(decision, found)
-        writing = with_exception(writing, owner, found)
+        writing = hooks.with_exception(writing, owner, found)
     return replace(writing, found=found) if records_added_fields(decision, owner) else writing
 
 

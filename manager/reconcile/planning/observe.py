@@ -14,18 +14,17 @@ from manager.common.pacing import gathered, paced
 from manager.kube.interfaces import Actor
 from manager.reconcile.planning.live import LiveReader, resource_of
 from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.succession import with_eviction, with_succession
+from manager.reconcile.planning.succession import with_eviction
 from manager.reconcile.planning.unresolved import is_known
 from manager.reconcile.rendering.desired import Rendering
 from manager.reconcile.rendering.sources import Inputs
 from manager.reconcile.target_hooks import target_hooks_of
 from policy.agenda.batching import is_among
 from policy.plan.decide import Item
+from policy.plan.hooks import hooks_of_kind
 from policy.plan.messages.denials import rbac_argument
-from policy.plan.ownership.exceptions import with_overrides
 from policy.plan.ownership.peers import Peer, Proof
 from policy.plan.ownership.precedence import possibly_joinable
-from policy.plan.ownership.provenance import without_unproven
 from policy.plan.ownership.ranking import ranked
 from policy.plan.ownership.returning import may_be_returning, orphan_digest, orphans_of
 from policy.plan.producers.sharers import narrowed
@@ -69,7 +68,7 @@ async def observe_records(
     items = await gathered(
         _unrendered_item(plan_ctx, live_reader, parent, record, known=True, request=request) for record in wanted
     )
-    return [await with_succession(plan_ctx, parent, item, request.now) for item in items]
+    return [await target_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now) for item in items]
 
 
 def _is_requested(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> bool:
@@ -191,13 +190,13 @@ async def _item(
             live = await live_reader.live(resource_of(target), target.key, record, fresh=target.key in request.fresh)
     except Problem as problem:
         condition = await live_reader.explain(problem)
-    live = live and without_unproven(live, target.key, record, parent)
+    live = live and hooks_of_kind(parent.kind).without_unproven(live, target.key, record, parent)
     peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
     going = live_reader.place_is_going(target.key)
     item = Item(target.key, target, live, record, condition, peers=peers, namespace_terminating=going)
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
-    item = with_overrides(item, parent, plan_ctx.parent_of, request.now)
-    item = await with_succession(plan_ctx, parent, item, request.now)
+    item = hooks_of_kind(parent.kind).with_overrides(item, parent, plan_ctx.parent_of, request.now)
+    item = await target_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now)
     item = await with_eviction(plan_ctx, parent, item)
     if may_be_returning(item) and (orphans := orphans_of(parent)):
         return await _with_return(live_reader, item, target, orphans)
@@ -235,5 +234,5 @@ async def _unrendered_item(
     going = live_reader.place_is_going(record.key)
     item = Item(record.key, None, live, record, unit_problem or True, known=known, peers=peers, namespace_terminating=going)
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
-    item = with_overrides(item, parent, plan_ctx.parent_of, request.now)
+    item = hooks_of_kind(parent.kind).with_overrides(item, parent, plan_ctx.parent_of, request.now)
     return await with_eviction(plan_ctx, parent, item)

@@ -1,4 +1,4 @@
-"""Recognises an *exception*: an active permit that forces fields of an object. A GlobalTenantResource yields to a global one.
+"""Recognises the *exceptions* to which a GlobalTenantResource yields: active global permits that force fields of its object.
 
 Secrets have none, because the earlier values are stored in an annotation. Roles and bindings have none, because each
 writer would need the permissions that the other has added, and restored subjects could undo a revocation.
@@ -9,18 +9,14 @@ from dataclasses import replace
 from datetime import datetime
 
 from apis.copyhold.globaltenantresource import KIND as GLOBAL
-from apis.intent import Protection
 from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref, text_at
 from policy.kube.contents import is_access
+from policy.kube.timestamps import parse_time
 from policy.plan.decision import Item, Override, Owner
 from policy.plan.messages.failures import some
 from policy.plan.ownership.ranking import ParentOf
-from policy.plan.ownership.succession import grants_access, in_one_chain
 from policy.ssa.ownership import Holding, Live
-
-_INDEPENDENT_FIELDS = frozenset({("", "ConfigMap"), ("", "Namespace"), ("", "ResourceQuota")})
-"""In any other kind, a new value of one field can make the earlier value of another invalid, as a request does with a limit."""
 
 
 def can_record(key: Key) -> bool:
@@ -40,28 +36,20 @@ def may_have_exceptions(key: Key, live: Live) -> bool:
     return bool(overridable(key, live)) or (can_record(key) and any(hold.has_baseline for hold in live.holdings))
 
 
+def may_be_overridden(item: Item) -> bool:
+    """Whether another parent of the object may be an exception."""
+    return bool(item.managed_by) and item.live is not None and may_have_exceptions(item.key, item.live)
+
+
 def with_overrides(item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Item:
-    """The item with the exceptions of its object. A user can forge managedFields, so each permit's snapshot must agree."""
-    if not item.managed_by or item.live is None or not may_have_exceptions(item.key, item.live):
+    """The item with the exceptions of its object, if the parent is a GlobalTenantResource."""
+    if parent.kind is not GLOBAL or not may_be_overridden(item):
         return item
-    if parent.kind is not GLOBAL and not parent.traits.temporary:
-        return item
-    item = replace(item, overrides=tuple(_overrides(item, parent, parent_of, now)))
-    return _with_protection(item) if _is_global_permit(parent) else item
+    return replace(item, overrides=tuple(override for _, override in exceptions_of(item, parent, parent_of, now)))
 
 
-def _with_protection(item: Item) -> Item:
-    """The item of a permit that protects at least its own fields, if it can take them from a parent that protects them."""
-    desired = item.desired
-    if desired is None or desired.policy.protect or not desired.policy.force:
-        return item
-    if not any(hold.protects for hold in overridable(item.key, item.live)):
-        return item
-    protection = Protection.FIELDS if item.key[:2] in _INDEPENDENT_FIELDS else Protection.OBJECT
-    return replace(item, desired=replace(desired, policy=replace(desired.policy, protect=True, protection=protection)))
-
-
-def _overrides(item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Iterator[Override]:
+def exceptions_of(item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Iterator[tuple[Parent, Override]]:
+    """The permits that override the object, or have ended. A user can forge managedFields, so each snapshot must agree."""
     for hold in item.managed_by:
         permit = parent_of(hold.parent)
         if permit is None or not permit.traits.temporary or (permit.is_local and not parent.is_local):
@@ -70,11 +58,22 @@ def _overrides(item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -
         if not active or _forces(permit, item.key):
             until = text_at(permit.status, "active", "until")
             title = f"{permit} until {until}" if until else f"{permit} without an end"
-            yield Override(hold, title, active, in_one_chain(parent, permit))
+            yield permit, Override(hold, title, active)
 
 
-def _is_global_permit(parent: Parent) -> bool:
-    return parent.traits.temporary and not parent.is_local
+def grants_access(permit: Parent, now: datetime) -> bool:
+    """Whether a permit is Active or is being activated, and has not reached its end. An invalid end time counts as passed."""
+    status = permit.status
+    if not permit.traits.temporary or permit.deleting:
+        return False
+    if status.get("phase") not in ("Approved", "Active") or not status.get("active"):
+        return False
+
+    until = text_at(status, "active", "until")
+    try:
+        return not until or now < parse_time(until)
+    except ValueError:
+        return False
 
 
 def _forces(permit: Parent, key: Key) -> bool:

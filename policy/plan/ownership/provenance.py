@@ -26,9 +26,7 @@ def without_unproven(live: Live, key: Key, record: Record | None, parent: Parent
     """
     if not (parent.traits.native_status and parent.traits.in_controller):
         return live
-    # Earlier releases wrote no origin for a permit, which must still revoke the target of an interrupted activation.
-    is_earlier_permit = parent.traits.temporary and parent.uid in live.earlier_permits
-    is_recorded = record is not None and (record.uid == live.uid or (record.pending and is_earlier_permit))
+    is_recorded = record is not None and record.uid == live.uid
     if is_recorded or any(origin.parent == parent.uid and origin.title and origin.is_about(key) for origin in live.origins):
         return live
     return replace(live, holdings=live.others(parent.manager))

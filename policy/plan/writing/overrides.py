@@ -1,72 +1,32 @@
-"""Builds the three writes of an exception: the permit takes fields, the parent leaves them out, and the permit restores them."""
+"""Leaves the fields of active exceptions out of the apply of a GlobalTenantResource.
+
+This is that parent's own rule. `policy/permits/overrides.py` has the permit's side.
+"""
 
 from dataclasses import replace
 
 from apis.meta import Manifest
-from apis.problems import Blocked
-from apis.reasons import Reason
-from policy.kube.contents import has_data
-from policy.plan.decision import Decision, Item, Owner, Verb
-from policy.plan.messages.failures import some
-from policy.plan.ownership.exceptions import can_record, may_have_exceptions, overridable
+from policy.plan.decision import Item, Owner
 from policy.plan.writing.apply_body import PreparedApply
-from policy.plan.writing.write_options import records_added_fields
-from policy.ssa.added_fields import ending_fields, without_later_owners
 from policy.ssa.baseline_values import (
     Values,
-    client_values,
-    differences,
-    guarded_permits,
-    is_client,
-    leaves,
     owned_fields,
     recorded_values,
-    restoring_apply,
-    unowned_values,
-    unrecorded_values,
     value_at,
     with_record,
-    with_restored_owners,
     with_values,
 )
-from policy.ssa.entries import entries_of, pinned
-from policy.ssa.field_sets import Fields, fields_of, readable
-from policy.ssa.list_order import in_live_order
+from policy.ssa.entries import entries_of
+from policy.ssa.field_sets import fields_of
 from policy.ssa.overriding import changed_fields
-from policy.ssa.ownership import Holding, Live, summarize
+from policy.ssa.ownership import Holding
 from policy.ssa.payload import Desired
-from policy.ssa.transfer import rendered
-from policy.ssa.writers import without_marks
 
 
-def concerns_exception(decision: Decision, owner: Owner) -> bool:
-    """Whether an apply needs `with_exception`."""
-    if not owner.temporary:
-        return bool(decision.item.overrides)
-    live = decision.item.live
-    if live is None or not can_record(decision.key):
-        return False
-    return records_added_fields(decision, owner) or _overrides_parent(decision, owner, live)
-
-
-def _overrides_parent(decision: Decision, owner: Owner, live: Live) -> bool:
-    return decision.forces and not owner.local and may_have_exceptions(decision.key, live)
-
-
-def with_exception(writing: PreparedApply, owner: Owner, found: Manifest) -> PreparedApply:
-    """The apply of a permit or of a parent, for this version of the object. Raises Blocked for a second exception."""
+def yield_to_exceptions(writing: PreparedApply, owner: Owner, found: Manifest) -> PreparedApply:
+    """The apply for this version of the object. It records the values that it leaves out, and overwrites ended exceptions."""
     item = writing.decision.item
     assert item.desired is not None  # noqa: S101 - only desired targets are applied
-    if owner.temporary:
-        writing = replace(writing, body=in_live_order(writing.body, found))
-        values = _replaced_values(item, item.desired, owner, found)
-        if item.live is None or item.live.held_by(owner.manager) is None:
-            changed = changed_fields(found, item.desired, fields_of(*entries_of(found)))
-            _check_alone(item, found, changed.union(field for _, field in values))
-        if not values and not _overrides_parent(writing.decision, owner, summarize(found)):
-            return writing
-        return replace(writing, body=with_record(writing.body, owner.parent, values))
-
     values = _yielded_values(item, item.desired, owner, found)
     body = with_values(writing.body, {field: None for _, field in values})
     if values:
@@ -75,115 +35,14 @@ def with_exception(writing: PreparedApply, owner: Owner, found: Manifest) -> Pre
     return replace(writing, body=body, previous=writing.previous.union(ended))
 
 
-def _active(item: Item) -> list[Holding]:
+def active_exceptions(item: Item) -> list[Holding]:
+    """The permits whose fields must stay."""
     return [override.hold for override in item.overrides if override.active]
-
-
-def _replaced_values(item: Item, desired: Desired, owner: Owner, found: Manifest) -> Values:
-    """The earlier values of a permit's fields. Those that are overridden already are only in the records."""
-    live = summarize(found)
-    parents = overridable(item.key, live)
-    permits = sorted(guarded_permits(found, live), key=lambda hold: hold.manager == owner.manager)
-    fields = fields_of(*entries_of(found))
-    wanted = rendered(fields, desired.manifest) | leaves(desired.manifest)
-    values: Values = {}
-    for permit in permits:
-        values |= _current_values(found, permit, permits, wanted)
-    values |= recorded_values(found, parents, wanted)
-    changed = changed_fields(found, desired, fields)
-    for parent in parents:
-        values |= {(parent.parent, field): value_at(found, field) for field in changed & owned_fields(found, [parent])}
-
-    # A client that has written a field during the permit replaces the earlier clients.
-    newer = client_values(found, changed - owned_fields(found, (*permits, *parents))) | unowned_values(found, desired.manifest)
-    newer |= unrecorded_values(found, desired.manifest, owner.manager)
-    return _without_clients(values, frozenset(field for _, field in newer)) | newer
-
-
-def _current_values(found: Manifest, permit: Holding, permits: list[Holding], fields: Fields) -> Values:
-    """A permit's record, without the clients' values of fields that a client has since removed, or another permit has retaken."""
-    lost = fields - owned_fields(found, [permit])
-    outdated = (lost & owned_fields(found, permits)) | (lost - rendered(lost, found))
-    return _without_clients(recorded_values(found, [permit], fields), outdated)
-
-
-def _without_clients(values: Values, fields: Fields) -> Values:
-    return {(writer, field): value for (writer, field), value in values.items() if not (is_client(writer) and field in fields)}
-
-
-def _check_alone(item: Item, found: Manifest, fields: Fields) -> None:
-    for other in item.overrides:
-        common = fields & owned_fields(found, [other.hold])
-        if common and other.active and not other.continues:
-            paths = some(sorted(map(readable, common)))
-            raise Blocked(Reason.REFUSED, f"{paths} is already overridden by {other.title}: extend or end that permit")
 
 
 def _yielded_values(item: Item, desired: Desired, owner: Owner, found: Manifest) -> Values:
     """The parent's present values of the fields in which an exception differs, or has differed."""
-    theirs = owned_fields(found, _active(item))
-    taken = {field for parent, field in recorded_values(found, _active(item), theirs) if parent == owner.parent}
+    theirs = owned_fields(found, active_exceptions(item))
+    taken = {field for parent, field in recorded_values(found, active_exceptions(item), theirs) if parent == owner.parent}
     differing = theirs & changed_fields(found, desired, fields_of(*entries_of(found)))
     return {(owner.parent, field): value_at(desired.manifest, field) for field in taken | differing}
-
-
-def restoration(item: Item, owner: Owner, found: Manifest, parent: str, version: str) -> Manifest | None:
-    """The apply with which a permit returns its fields to the field manager `parent`. A follow-up keeps its own."""
-    live = summarize(found)
-    mine, theirs = live.held_by(owner.manager), live.held_by(parent)
-    if mine is None or theirs is None:
-        return None
-    recorded = recorded_values(found, (mine, theirs), _ending_fields(item, found, mine))
-    values = {field: value for (uid, field), value in recorded.items() if uid == theirs.parent and value is not None}
-    return restoring_apply(found, theirs, values, version) if values else None
-
-
-def restoring_patch(item: Item, found: Manifest, mine: Holding) -> list[Manifest]:
-    """The patch that restores the values from before the permit: those of clients, or all if the parents have left."""
-    parents = overridable(item.key, summarize(found))
-    recorded = recorded_values(found, [mine], _ending_fields(item, found, mine) - owned_fields(found, parents))
-    if parents:
-        recorded = {(writer, field): value for (writer, field), value in recorded.items() if is_client(writer)}
-    restored = with_values(found, {field: value for (_, field), value in recorded.items() if value is not None})
-    return pinned(found, differences(found, restored))
-
-
-def _ending_fields(item: Item, found: Manifest, mine: Holding) -> Fields:
-    return owned_fields(found, [mine]) - owned_fields(found, _active(item))
-
-
-def before_end(item: Item, owner: Owner, found: Manifest) -> Manifest:
-    """The object with the managedFields from which a permit's release removes all that it has added."""
-    mine = summarize(found).held_by(owner.manager)
-    if mine is None:
-        return found
-    found = with_restored_owners(found, mine)
-    return without_later_owners(found, mine, _other_parents(item)) if _is_guarded(item, owner, mine) else found
-
-
-def may_insist(decision: Decision, owner: Owner) -> bool:
-    """Whether the end of a permit may ignore other clients' writes. Data would be at risk."""
-    if not owner.temporary or decision.insists or decision.reason == Reason.RESTORED:
-        return False
-    if decision.verb == Verb.REMOVE:
-        return not has_data(decision.item.record)
-    return decision.verb == Verb.RELEASE
-
-
-def removals_before_end(item: Item, owner: Owner, found: Manifest) -> list[Manifest]:
-    """The patch that removes what a permit has added to a protected target. A user could apply it before the release."""
-    mine = summarize(found).held_by(owner.manager)
-    if mine is None or not _is_guarded(item, owner, mine):
-        return []
-    ending = without_marks(ending_fields(with_restored_owners(found, mine), mine, _other_parents(item)))
-    removable = (field for field in ending if field[-1].startswith("k:") or not isinstance(value_at(found, field), dict))
-    return differences(found, with_values(found, dict.fromkeys(sorted(removable))))
-
-
-def _is_guarded(item: Item, owner: Owner, mine: Holding) -> bool:
-    """Whether a user could have got the permit's fields only by applying their present values."""
-    return mine.protects or (not owner.local and any(hold.protects for hold in item.managed_by))
-
-
-def _other_parents(item: Item) -> tuple[Holding, ...]:
-    return (*item.managed_by, *item.higher)

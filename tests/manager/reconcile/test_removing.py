@@ -12,7 +12,8 @@ from apis.reasons import Reason
 from apis.record import PendingChange
 from manager.reconcile.actions.applying import _undo
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from manager.reconcile.actions.removing import orphan, release, remove
+from manager.reconcile.actions.removing import orphan, remove
+from manager.reconcile.applying.executor import ACTIONS
 from manager.reconcile.applying.writing import _resolve_rejection
 from policy.plan.decide import Decision, Verb
 from policy.plan.ownership.peers import Proof
@@ -21,7 +22,9 @@ from policy.ssa.payload import payload
 from tests.support.build import INSTANCE, ME, OTHER, OWNER, hold, item, parent, record, want
 from tests.support.pruning import ACCOUNT, CONTROLLER, ENDED, MAP, NOW, TERMINATING, Scene, permit
 
+release = ACTIONS[Verb.RELEASE]
 VERBS = {remove: Verb.REMOVE, release: Verb.RELEASE, orphan: Verb.ORPHAN}
+PERMIT = replace(OWNER, temporary=True)
 TITLED = replace(OWNER, title="GlobalTenantResource//baseline")
 IMMUTABLE = Rejected("immutable", frozenset({"spec"}), immutable=True)
 
@@ -118,7 +121,7 @@ async def test_a_target_with_merged_lists_is_not_released_without_a_read(scene):
 async def test_an_invalid_release_deletes_only_the_target_that_a_permit_leaves_to_its_successor(scene, successor, verb):
     scene.cluster.problems["apply"] = IMMUTABLE
     facts = {"managed_by": (hold(OTHER),), "proof": Proof.SUCCESSOR} if successor else {}
-    await perform(scene, release, scene.add_target(MAP, parent()), **facts)
+    await perform(scene, release, scene.add_target(MAP, parent()), PERMIT, **facts)
     assert scene.cluster.sent == [(verb, ACCOUNT, ME)]
 
 
@@ -130,7 +133,7 @@ async def test_an_invalid_release_reports_the_target_as_left_behind(scene):
 
 async def test_a_restored_target_with_unknown_fields_is_not_released(scene):
     with pytest.raises(Blocked, match="copyhold release ConfigMap settings") as raised:
-        await perform(scene, release, scene.add_target(MAP, parent()), reason=Reason.RESTORED)
+        await perform(scene, release, scene.add_target(MAP, parent()), PERMIT, Reason.RESTORED)
     assert raised.value.reason == Reason.UNRESOLVED
 
 
@@ -281,7 +284,7 @@ def restored(scene):
 
 
 async def test_a_restored_target_loses_the_fields_of_its_permit_in_one_patch(scene):
-    outcome = await perform(scene, release, restored(scene), reason=Reason.RESTORED)
+    outcome = await perform(scene, release, restored(scene), PERMIT, Reason.RESTORED)
     assert (outcome.record, outcome.wrote, scene.cluster.sent) == (None, True, [("patch", ACCOUNT, ME)])
     assert scene.read(MAP)["data"] == {"a": "1"}
 
@@ -289,5 +292,5 @@ async def test_a_restored_target_loses_the_fields_of_its_permit_in_one_patch(sce
 async def test_a_refused_release_of_a_restored_target_does_not_quote_its_content(scene):
     scene.cluster.problems["patch"] = Invalid(Reason.INVALID, "s3cret is invalid")
     with pytest.raises(Blocked, match="copyhold release") as raised:
-        await perform(scene, release, restored(scene), reason=Reason.RESTORED)
+        await perform(scene, release, restored(scene), PERMIT, Reason.RESTORED)
     assert "s3cret" not in str(raised.value)

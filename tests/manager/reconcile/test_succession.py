@@ -5,13 +5,17 @@ from dataclasses import replace
 import pytest
 
 from apis.record import PendingChange
-from manager.reconcile.planning.succession import with_succession
+from manager.reconcile.target_hooks import target_hooks_of
 from tests.support.build import ME, OTHER, hold, item, live, parent, record, want
 from tests.support.pruning import MAP, NOW, permit
 from tests.support.removals import BROKEN, RemovalScene
 
 OFFERED = record(change=PendingChange(heirs=(ME,)))
 FIRST = hold("first", kind="resourcepermit")
+
+
+def with_succession(plan_ctx, of, target, now):
+    return target_hooks_of(of).with_succession(plan_ctx, of, target, now)
 
 
 @pytest.fixture

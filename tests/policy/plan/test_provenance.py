@@ -6,7 +6,7 @@ from apis.copyhold.resourcepermit import KIND
 from apis.kind import Parent
 from apis.meta import ACCOUNT_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX
 from apis.record import Record
-from policy.plan.ownership.provenance import without_unproven
+from policy.plan.hooks import hooks_of_kind
 from policy.ssa.origin import origin_value
 from policy.ssa.ownership import observe
 from tests.support.build import want
@@ -38,4 +38,4 @@ def test_only_metadata_that_admission_guards_is_a_proof(labels, annotations, pro
     metadata = {"labels": labels | {label: "created"}, "annotations": annotations, "managedFields": [entry]}
     live = observe({"metadata": {"uid": "u", "resourceVersion": "2"} | metadata})
     pending = Record(TARGET.ref, "configmaps", cluster_scoped=False, unit="", tenant="", pending=True)
-    assert bool(without_unproven(live, TARGET.key, pending, PERMIT).holdings) == proven
+    assert bool(hooks_of_kind(KIND).without_unproven(live, TARGET.key, pending, PERMIT).holdings) == proven

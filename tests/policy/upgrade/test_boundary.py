@@ -12,7 +12,7 @@ EXCEPTIONS = {
     "apis/reasons.py": "the meanings of two reasons",
     "manager/reconcile/reporting/report.py": "a message",
     "policy/permits/phases/conditions.py": "a message",
-    "policy/removal/leftovers.py": "a message",
+    "policy/permits/revocation/leftovers.py": "a message",
     "policy/stakater/v2template.py": "two messages",
     # Released Python names, which are not stored data.
     "apis/deprecated.py": "the import hook",
@@ -36,7 +36,7 @@ EXCEPTIONS = {
     "policy/permits/revocation/outcome.py": "a finished permit is not announced again; the entries must verify",
     "policy/plan/groups.py": "a copy is matched by its name",
     "policy/plan/ownership/precedence.py": "nothing refuses a revocation",
-    "policy/plan/ownership/succession.py": "shared data outlives a permit",
+    "policy/permits/succession.py": "shared data outlives a permit",
     "policy/ssa/baseline_values.py": "a malformed record counts as empty",
     # Code for an old form that is outside the package.
     "apis/meta.py": "the keys of two old annotations, which admission guards",
@@ -44,7 +44,6 @@ EXCEPTIONS = {
     "manager/permits/snapshot/secrets.py": "digests without a key are signed, so they cannot be converted",
     "policy/ssa/masking.py": "computes these digests",
     "policy/apply/copy_parent.py": "the former default ServiceAccount of `copy`",
-    "policy/plan/ownership/provenance.py": "a permit's pending record replaces a missing origin",
     "policy/rbac/root_binding.py": "the former layouts of generated roles",
     "policy/rollout/history.py": "the cause of a change is unknown without `declared`",
     "policy/ssa/writers.py": "`role_of` needs the field sets of `policy.ssa`, which is a higher layer",

@@ -4,23 +4,8 @@ from datetime import datetime
 
 from apis.kind import Parent
 from apis.meta import Manifest, text_at
-from policy.kube.timestamps import parse_time
+from policy.plan.ownership.exceptions import grants_access
 from policy.upgrade.follow_ups import are_linked_by_name
-
-
-def grants_access(permit: Parent, now: datetime) -> bool:
-    """Whether a permit is Active or is being activated, and has not reached its end. An invalid end time counts as passed."""
-    status = permit.status
-    if not permit.traits.temporary or permit.deleting:
-        return False
-    if status.get("phase") not in ("Approved", "Active") or not status.get("active"):
-        return False
-
-    until = text_at(status, "active", "until")
-    try:
-        return not until or now < parse_time(until)
-    except ValueError:
-        return False
 
 
 def succeeds(other: Parent, permit: Parent, now: datetime) -> bool:

@@ -7,7 +7,7 @@ import pytest
 
 from apis.copyhold.resourcepermit import KIND
 from apis.kind import Parent
-from policy.plan.ownership.succession import extends, succeeds
+from policy.permits.succession import extends, succeeds
 
 NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)
 

@@ -9,10 +9,10 @@ from apis.problems import Blocked, Invalid, Rejected, TooLarge
 from apis.reasons import Reason
 from manager.kube.interfaces import Cluster
 from manager.reconcile.applying.ssa import actor_for, check_unchanged, patch, proof_for, read, resource_for, version_for
+from policy.permits.overrides import restoration, restoring_patch
 from policy.plan.decide import Decision, Owner
 from policy.plan.messages.failures import some
 from policy.plan.ownership.exceptions import can_record, overridable
-from policy.plan.writing.overrides import restoration, restoring_patch
 from policy.removal.left_behind import release_command
 from policy.ssa.ownership import observe
 

@@ -9,9 +9,16 @@ from apis.intent import Deletion
 from apis.meta import RBAC, Key, Manifest
 from apis.reasons import Reason
 from policy.kube.velero import EXCLUDE_LABEL, RESTORE_LABEL
+from policy.permits.revocation.leftovers import (
+    UNKNOWN_FIELDS,
+    UNKNOWN_POLICY,
+    awaits_entries,
+    decide_leftover,
+    has_ended,
+    with_actual_end,
+)
 from policy.plan.decide import Item, Verb
 from policy.plan.ownership.peers import Peer, Proof
-from policy.removal.leftovers import UNKNOWN_FIELDS, UNKNOWN_POLICY, awaits_entries, decide_leftover, has_ended, with_actual_end
 from policy.ssa.ownership import Holding, Live, orphan_patch
 from policy.ssa.payload import payload
 from policy.ssa.permit_marks import PermitMarks, permit_marks
