@@ -4,17 +4,27 @@ from datetime import datetime
 from functools import cache
 from pkgutil import resolve_name
 
+from apis.copyhold.common import KIN
 from apis.kind import Parent
+from apis.meta import SUCCEEDS
+from manager.kube.interfaces import ClusterReader
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.actions.removing import release
 from manager.reconcile.planning.live import LiveReader
 from manager.reconcile.planning.plan_context import PlanContext
 from manager.reconcile.planning.succession import with_offer
 from policy.plan.decision import Decision, Item, Owner
+from policy.ssa.predecessor import Predecessor
+
+_HAND_OVER = "manager.hand_over:HandOverTargets"
 
 
 class TargetHooks:
     """The steps of TenantResource and GlobalTenantResource. Another kind names its subclass in `Traits.target_hooks`."""
+
+    async def read_predecessor(self, reader: ClusterReader, parent: Parent) -> Predecessor | None:
+        """The object of another controller whose targets the parent takes over."""
+        return None
 
     async def with_succession(self, plan_ctx: PlanContext, parent: Parent, item: Item, now: datetime) -> Item:
         """The item, with any handover to or from another parent of its object."""
@@ -35,7 +45,8 @@ class TargetHooks:
 
 def target_hooks_of(parent: Parent | Owner) -> TargetHooks:
     """The hooks of a parent. They are loaded at their first use, so the controller and every command get the same ones."""
-    return _load(parent.traits.target_hooks)
+    succeeds_replication = isinstance(parent, Parent) and parent.kind.kin == KIN and SUCCEEDS in parent.annotations
+    return _load(_HAND_OVER if succeeds_replication else parent.traits.target_hooks)
 
 
 @cache

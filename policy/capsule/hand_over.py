@@ -11,9 +11,9 @@ from apis.kind import Parent
 from apis.meta import GROUP, Manifest, text_at
 from apis.problems import Invalid
 from apis.reasons import Reason
+from policy.capsule.replications import applied_fields, listed_targets
 from policy.ssa.entries import minus, part_of
 from policy.ssa.ownership import paths
-from policy.ssa.predecessor import applied_fields, listed_targets
 
 BEFORE = f"{GROUP}/before-hand-over"
 """The annotation on a replication with the settings that the hand-over has overwritten. A second run converts from them."""

@@ -1,12 +1,16 @@
 """The rules of a parent that succeeds a Capsule replication."""
 
 from apis.intent import Creation
+from apis.meta import Manifest
 from apis.reasons import Reason
+from policy.capsule.replications import from_replication, replication_marks
 from policy.plan.decision import Decision, Owner, Verb
 from policy.plan.hooks import PlanHooks
 from policy.plan.rules import SKIPPED
 from policy.plan.writing.conflicts import repeated_conflict
+from policy.ssa.field_sets import Fields
 from policy.ssa.ownership import Live
+from policy.ssa.transfer import Transfer
 
 
 class HandOverHooks(PlanHooks):
@@ -28,3 +32,17 @@ class HandOverHooks(PlanHooks):
             return Decision(item, Verb.ADOPT, Reason.CONDITION_NOT_MET, SKIPPED, created=created, metadata_only=True)
         conflict = repeated_conflict(item, desired, live, created=created)
         return conflict or Decision(item, Verb.ADOPT, Reason.FOREIGN, created=created)
+
+    def inherits(self, decision: Decision, owner: Owner) -> bool:
+        """Whether the object may have Capsule's metadata."""
+        return owner.predecessor is not None and owner.predecessor.has_applied(decision.key, decision.item.live)
+
+    def transfers(self, decision: Decision, owner: Owner, found: Manifest) -> list[Transfer]:
+        """The fields of the replication."""
+        if owner.predecessor is None or not self.inherits(decision, owner):
+            return []
+        return [from_replication(found, owner.predecessor.prefix, created=decision.created)]
+
+    def obsolete_fields(self, owner: Owner, found: Manifest) -> Fields:
+        """Capsule's labels, and the owner reference to the replication."""
+        return frozenset() if owner.predecessor is None else replication_marks(found, owner.predecessor.prefix)

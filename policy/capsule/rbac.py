@@ -10,9 +10,9 @@ from apis.kind import Parent
 from apis.meta import RBAC, Manifest, Ref, text_at
 from policy.capsule.convert import Conversion
 from policy.capsule.hand_over import status_account
+from policy.capsule.replications import listed_targets
 from policy.rbac.needs import read_kinds, written_kinds
 from policy.rbac.permissions import BINDINGS, READ, ROLES, WRITE, GroupKind, binding, rbac_object
-from policy.ssa.predecessor import listed_targets
 
 
 def account_of(parent: Parent) -> Identity:

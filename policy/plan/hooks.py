@@ -13,8 +13,10 @@ from policy.plan.ownership.provenance import without_unproven
 from policy.plan.ownership.ranking import ParentOf
 from policy.plan.writing.apply_body import Draft, PreparedApply
 from policy.plan.writing.overrides import yield_to_exceptions
+from policy.ssa.field_sets import Fields
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
+from policy.ssa.transfer import Transfer
 
 _HAND_OVER = "policy.capsule.plan_hooks:HandOverHooks"
 
@@ -33,6 +35,18 @@ class PlanHooks:
     def amend(self, decision: Decision, live: Live, owner: Owner) -> Decision:
         """The decision about an existing object, in place of the one from the table."""
         return decision
+
+    def inherits(self, decision: Decision, owner: Owner) -> bool:
+        """Whether the object must be read for `transfers`."""
+        return False
+
+    def transfers(self, decision: Decision, owner: Owner, found: Manifest) -> list[Transfer]:
+        """The fields that the parent inherits from another controller before its apply."""
+        return []
+
+    def obsolete_fields(self, owner: Owner, found: Manifest) -> Fields:
+        """The inherited fields that are removed even by an apply that keeps the content."""
+        return frozenset()
 
     def draft_apply(self, decision: Decision, desired: Desired, owner: Owner, found: Manifest) -> Draft:
         """The manifest to apply to an object that has been read, and a patch to send first."""

@@ -15,7 +15,7 @@ from apis.capsule import LEGACY_LABEL
 from apis.meta import SUCCEEDS
 from apis.problems import Unavailable
 from manager.cli.common import connect
-from policy.ssa.predecessor import manager_prefix
+from policy.capsule.replications import manager_prefix
 from policy.tenancy import TenantSource
 from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually, ref

@@ -10,7 +10,7 @@ from click.testing import CliRunner, Result
 from apis import capsule
 from apis.intent import Identity
 from manager.cli.commands import main
-from policy.ssa.predecessor import manager_prefix
+from policy.capsule.replications import manager_prefix
 from tests.support.api import Manifest, eventually, ref
 from tests.support.capsule import TENANT_CRD
 from tests.support.denying_policy import ADMISSION

@@ -1,7 +1,7 @@
 """Moves the targets of Capsule replications to Copyhold parents, in six steps.
 
 All state is in the cluster, and each step can be repeated. A step ends for all replications before the next one begins, because
-they may share targets or depend on each other. The controller does the work of step 5 (`policy.ssa.predecessor`).
+they may share targets or depend on each other. The controller does the work of step 5 (`policy.capsule.replications`).
 """
 
 import asyncio
@@ -24,7 +24,7 @@ from manager.render.pool import Renderer
 from policy.capsule.hand_over import BEFORE, UPGRADE, entanglements, prepared, prunes, status_account
 from policy.capsule.model import NATIVE_KINDS
 from policy.capsule.rbac import account_of
-from policy.ssa.predecessor import is_replicated, listed_targets, manager_prefix
+from policy.capsule.replications import is_replicated, listed_targets, manager_prefix
 
 MOST_OBSTACLES = 20
 """The maximum number of reasons that a refusal lists."""

@@ -24,13 +24,14 @@ from manager.render.pool import Renderer
 from policy.account import Accounts
 from policy.capsule.hand_over import UPGRADE, argument, status_account, unrendered_fields
 from policy.capsule.rbac import account_of
+from policy.capsule.replications import listed_targets, manager_prefix
 from policy.plan.decide import Decision, Owner
 from policy.rbac.permissions import WRITE
 from policy.settings import assumed_settings
 from policy.ssa.fields import at, steps
 from policy.ssa.ownership import observe
 from policy.ssa.payload import Desired
-from policy.ssa.predecessor import Predecessor, listed_targets, manager_prefix
+from policy.ssa.predecessor import Predecessor
 from policy.tenancy import TenantSource, labels_of
 
 _ALIGN = "wait for Capsule's next resync, or avoid the differences that the guide Migrating from Capsule lists"

@@ -18,12 +18,12 @@ from manager.reconcile.planning.live import resource_of
 from manager.reconcile.planning.observe import observe_records, observe_targets
 from manager.reconcile.planning.peers import Peers
 from manager.reconcile.planning.plan_context import Dependencies, PlanContext, PlanRequest, UnitProblem, frozen_units
-from manager.reconcile.planning.predecessor import read_predecessor
 from manager.reconcile.planning.unresolved import unresolved_shared, with_sharers
 from manager.reconcile.planning.withheld import withheld_bindings
 from manager.reconcile.rendering.desired import Rendering, render
 from manager.reconcile.rendering.rendered import RenderedInstance
 from manager.reconcile.rendering.sources import Inputs, Reads, Source, SourceReader
+from manager.reconcile.target_hooks import target_hooks_of
 from policy.account import Accounts, account, named_account
 from policy.accounts_namespace import taken_refusal
 from policy.agenda.batching import concerns_others
@@ -205,7 +205,7 @@ def _rewinding(reads: Reads) -> Callable[[], None]:
 
 async def _owner(plan_ctx: PlanContext, parent: Parent, intent: Intent, identity: Identity) -> Owner:
     final = bool(intent.instance and plan_ctx.instances and plan_ctx.instances.may_freeze(parent, intent))
-    predecessor = await read_predecessor(plan_ctx.reader, parent)
+    predecessor = await target_hooks_of(parent).read_predecessor(plan_ctx.reader, parent)
     return replace(owner_of(parent, identity, plan_ctx.accounts), final=final, predecessor=predecessor)
 
 

@@ -1,4 +1,4 @@
-"""Decides from whom a write inherits fields: another parent, a Capsule replication, or another client."""
+"""Decides from whom a write inherits fields: another parent, or another client."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -8,6 +8,7 @@ from apis.meta import Manifest
 from apis.reasons import Reason
 from apis.record import Record
 from policy.plan.decision import Decision, Item, Owner, Verb
+from policy.plan.hooks import hooks_of
 from policy.plan.ownership.precedence import locks, overridden
 from policy.plan.ownership.takeovers import takeover_note, unfinished
 from policy.ssa.entries import entries_of, own_entry
@@ -16,7 +17,6 @@ from policy.ssa.hand_over import from_parents
 from policy.ssa.overriding import evicted, exclusive_fields, over_co_owners, over_local_parents
 from policy.ssa.ownership import Holding, observe
 from policy.ssa.payload import Desired
-from policy.ssa.predecessor import from_replication
 from policy.ssa.take_over import TakeOver
 from policy.ssa.transfer import Transfer, inherited, rendered
 from policy.ssa.writers import applied_by_parents, writers_of
@@ -28,7 +28,7 @@ def may_inherit(decision: Decision, owner: Owner) -> bool:
     item = decision.item
     if item.live is None:
         return False
-    if item.offered_by or _succeeds_replication(decision, owner) or _overrides(decision, owner):
+    if item.offered_by or hooks_of(owner).inherits(decision, owner) or _overrides(decision, owner):
         return True
     return decision.reason == Reason.TAKE_OVER or _completes(decision, owner) or _repeats(decision)
 
@@ -60,10 +60,6 @@ def with_exclusive_fields(record: Record, decision: Decision, owner: Owner, appl
     if decision.created or not record.policy.protect or not is_permanent:
         return record
     return replace(record, exclusive=exclusive_fields(applied, owner.manager, _exclusive(decision.item)))
-
-
-def _succeeds_replication(decision: Decision, owner: Owner) -> bool:
-    return owner.predecessor is not None and owner.predecessor.has_applied(decision.key, decision.item.live)
 
 
 def _completes(decision: Decision, owner: Owner) -> bool:
@@ -118,8 +114,7 @@ def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Field
 
     if item.offered_by:
         yield from_parents(found, item.desired, item.offered_by)
-    if owner.predecessor is not None and _succeeds_replication(decision, owner):
-        yield from_replication(found, owner.predecessor.prefix, created=decision.created)
+    yield from hooks_of(owner).transfers(decision, owner, found)
     if decision.reason != Reason.TAKE_OVER and _overrides(decision, owner):
         yield from _overriding_transfers(decision, item.desired, owner, found)
 

@@ -28,7 +28,6 @@ from policy.ssa.merge_lists import Lists, Member, atomic, is_anothers, leave, li
 from policy.ssa.ownership import controller_of, entry_of, extract, without_owner
 from policy.ssa.paths import parse
 from policy.ssa.payload import SERVER_SET, Desired, is_mark, payload
-from policy.ssa.predecessor import replication_marks
 from policy.ssa.retention import Retention
 from policy.ssa.simulate import same
 from policy.ssa.writers import WIPED
@@ -170,9 +169,7 @@ def marks_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
     """Build the apply that keeps the owned fields as they are, and updates only Copyhold's labels and annotations."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only a desired target has a condition
-    fields = fields_of({"fieldsV1": entry_of(found, owner.manager)})
-    if owner.predecessor is not None:
-        fields -= replication_marks(found, owner.predecessor.prefix)
+    fields = fields_of({"fieldsV1": entry_of(found, owner.manager)}) - hooks_of(owner).obsolete_fields(owner, found)
     manifest = extract(found, as_tree(fields))
     if decision.keeps_content:
         manifest = restore_identity(manifest, desired.manifest, desired.write_options.keep)

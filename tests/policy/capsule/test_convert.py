@@ -12,7 +12,7 @@ from policy.capsule.convert import Conversion, convert
 from policy.capsule.hand_over import BEFORE, as_written, prepared, prunes, unrendered_fields
 from policy.capsule.model import KINDS
 from policy.capsule.rbac import needed_verbs, permissions
-from policy.ssa.predecessor import listed_targets, manager_prefix
+from policy.capsule.replications import listed_targets, manager_prefix
 from tests.support.api import Manifest, ref
 from tests.support.replications import replication
 from tests.support.stage import config_map

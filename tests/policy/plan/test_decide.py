@@ -6,14 +6,18 @@ from typing import Any
 
 import pytest
 
+from apis.copyhold.globaltenantresource import KIND as GLOBAL
 from apis.instance_keys import OUTPUT_FINALIZER
 from apis.intent import Creation, WriteOptions
+from apis.kind import Parent
+from apis.meta import SUCCEEDS
 from apis.problems import Blocked, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from apis.traits import LIBRARY_OWNER, PERMIT, RESOURCE, V1_INSTANCE, V2_INSTANCE, Traits
+from manager.hand_over import HandOverTargets
 from manager.reconcile.applying.executor import ACTIONS
-from manager.reconcile.target_hooks import TargetHooks
+from manager.reconcile.target_hooks import TargetHooks, target_hooks_of
 from policy.plan.decide import PRUNES, TABLE, WRITES, Decision, Item, Owner, Row, Verb, column_of, decide
 from policy.plan.hooks import PlanHooks
 from policy.plan.ownership.peers import Proof
@@ -811,6 +815,11 @@ def test_each_cell_of_a_row_can_be_reached(relation: Relation) -> None:
 def test_the_hooks_of_each_kind_exist(traits: Traits) -> None:
     assert issubclass(resolve_name(traits.plan_hooks), PlanHooks)
     assert issubclass(resolve_name(traits.target_hooks), TargetHooks)
+
+
+def test_the_annotation_of_a_hand_over_selects_its_hooks() -> None:
+    successor = Parent(GLOBAL, {"metadata": {"annotations": {SUCCEEDS: "prefix"}}})
+    assert isinstance(target_hooks_of(successor), HandOverTargets)
 
 
 def test_every_verb_has_an_action() -> None:

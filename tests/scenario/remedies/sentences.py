@@ -15,7 +15,7 @@ PARENTS = re.compile(
     r"policy/(account|tenancy|inventory|record_index|apply/|health/|plan/|rbac/|removal/|rollout/|ssa/|upgrade/parents)"
     r"|policy/(\w+/plan_hooks|stakater/v1apply|permits/(overrides|revocation/leftovers))"
     r"|manager/(admission/|controller/|dryrun/|reconcile/|client/(apply/|inspect/(?!explain)|install/(release|left_behind)))"
-    r"|manager/permits/targets/"
+    r"|manager/(permits/targets/|hand_over)"
     r"|manager/cli/(apply/|plan|rbac|release)"
 )
 """The files of the controller, of admission, and of the commands plan, apply, rbac and release."""

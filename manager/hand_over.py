@@ -1,21 +1,27 @@
 """Reads the Capsule replication that a parent names in the annotation `copyhold.dev/succeeds`."""
 
 from apis import capsule
-from apis.copyhold.common import KIN
 from apis.kind import Parent
 from apis.meta import SUCCEEDS
 from apis.problems import Gone, Invalid
 from apis.reasons import Reason
 from manager.kube.interfaces import ClusterReader, Resource
-from policy.ssa.predecessor import Predecessor, listed_targets, manager_prefix
+from manager.reconcile.target_hooks import TargetHooks
+from policy.capsule.replications import listed_targets, manager_prefix
+from policy.ssa.predecessor import Predecessor
 
 
-async def read_predecessor(reader: ClusterReader, parent: Parent) -> Predecessor | None:
+class HandOverTargets(TargetHooks):
+    """The steps of a TenantResource or GlobalTenantResource with that annotation."""
+
+    async def read_predecessor(self, reader: ClusterReader, parent: Parent) -> Predecessor:
+        """Read the replication, whose status lists its targets."""
+        return await read_predecessor(reader, parent)
+
+
+async def read_predecessor(reader: ClusterReader, parent: Parent) -> Predecessor:
     """The predecessor, which has the same kind, namespace and name. Raises Invalid, and the problems of reading."""
     kind = parent.kind
-    if kind.kin != KIN or SUCCEEDS not in parent.annotations:
-        return None
-
     prefix = manager_prefix(parent.namespace, parent.name)
     if parent.annotations[SUCCEEDS] != prefix:
         fault = f"the annotation {SUCCEEDS} does not name Capsule's {kind.kind} of the same name ({prefix})"
