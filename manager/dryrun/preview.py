@@ -210,9 +210,8 @@ class DryRun:
     async def _read(self, resource: Resource, decision: Decision, owner: Owner) -> Manifest | None:
         """If the controller must read the object too, the ServiceAccount's own read shows a missing permission."""
         key = decision.key
-        needs_get = (
-            needs_live_object(decision) or may_inherit(decision, owner) or hooks_of(owner).concerns_exception(decision, owner)
-        )
+        hooks = hooks_of(owner)
+        needs_get = needs_live_object(decision) or may_inherit(decision, owner) or hooks.concerns_exception(decision, owner)
         listed = self._listed.find(resource, key.namespace, key.name) if self._listed and not needs_get else None
         return listed or await self._cluster.get(resource, key.namespace, key.name, actor=actor_for(owner))
 

@@ -10,7 +10,7 @@ from policy.permits.overrides import records_values, with_earlier_values, with_o
 from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.hooks import PlanHooks
 from policy.plan.ownership.peers import Proof
-from policy.plan.ownership.provenance import is_managed
+from policy.plan.ownership.provenance import is_managed, without_unproven
 from policy.plan.ownership.ranking import ParentOf
 from policy.plan.rules import delete
 from policy.plan.writing.apply_body import PreparedApply
@@ -30,7 +30,7 @@ class PermitHooks(PlanHooks):
         """A pending record may replace a missing origin."""
         if is_interrupted_without_origin(record, parent.uid, live.earlier_permits):
             return live
-        return super().without_unproven(live, key, record, parent)
+        return without_unproven(live, key, record, parent)
 
     def with_overrides(self, item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Item:
         """A permit must know the other exceptions of its object."""
