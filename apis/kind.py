@@ -58,7 +58,7 @@ class Kind:
     namespaced: bool
     model: type[Model]  # the top-level fields except apiVersion, kind and metadata
     short_names: tuple[str, ...] = ()
-    kin: str = ""  # parents with the same value may share a target that one of them created
+    sharing_group: str = ""  # parents with the same value may share a target that one of them created
     family: Family = Family.NATIVE
     finalizer: str = FINALIZER  # added to a parent before its first write
     field_manager: str = GROUP  # the prefix of its parents' field managers
@@ -98,7 +98,7 @@ class Kind:
         return f"{self.plural}.{self.group}"
 
     @property
-    def house(self) -> str:
+    def manager_prefix(self) -> str:
         """`Parent.manager` without the UID."""
         return f"{self.field_manager}/{self.kind.lower()}"
 
@@ -223,7 +223,7 @@ class Parent:
     @property
     def manager(self) -> str:
         """The name under which it owns targets: its field manager, unless its kind shares one (`policy.ssa.ownership`)."""
-        return f"{self.kind.house}/{self.uid}"
+        return f"{self.kind.manager_prefix}/{self.uid}"
 
     @property
     def argument(self) -> str:

@@ -47,7 +47,7 @@ class Record:
     policy: Policy = field(default_factory=Policy)  # from the last success, without the condition; decides how it is pruned
     account: str = ""  # "namespace/name" of the ServiceAccount last used for it
     uid: str = ""  # "" until the server has responded
-    created: bool = False  # the server responded with 201, or the parent joined a target that a parent of the same `kin` created
+    created: bool = False  # the server responded with 201, or the parent has joined the object of a related parent
     pending: bool = False  # a write may have been sent and its result is unknown; resolved from managedFields
     payload: str = ""  # digest of the applied manifest
     fields: str = ""  # digest of the parent's managedFields entry after that apply; for a Job, see `cleaned_up.py`

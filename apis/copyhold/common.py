@@ -13,7 +13,7 @@ from apis.kind import AGE, MESSAGE, Column, condition_column
 from apis.patterns import DNS_LABEL, DNS_SUBDOMAIN
 from apis.rule import Rule, Ruled
 
-KIN = "tenantresource"
+SHARING_GROUP = "tenantresource"
 """A TenantResource or GlobalTenantResource may share a target that another of these two kinds created."""
 
 COLUMNS = (

@@ -3,7 +3,7 @@
 from typing import ClassVar
 
 from apis.copyhold import VERSION
-from apis.copyhold.common import COLUMNS, KIN, CommonSpec, NamespaceName, ObjectName
+from apis.copyhold.common import COLUMNS, SHARING_GROUP, CommonSpec, NamespaceName, ObjectName
 from apis.copyhold.labels import LabelSelector, to_selector
 from apis.copyhold.status import GlobalResourceStatus
 from apis.intent import Identity, Intent, Scope, ScopeKind
@@ -107,7 +107,7 @@ KIND = Kind(
     singular="globaltenantresource",
     short_names=("gtr",),
     namespaced=False,
-    kin=KIN,
+    sharing_group=SHARING_GROUP,
     model=GlobalTenantResource,
     lower=lower,
     columns=COLUMNS,

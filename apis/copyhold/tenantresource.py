@@ -1,7 +1,7 @@
 """TenantResource: applies resources to the namespaces of the tenant that its own namespace belongs to."""
 
 from apis.copyhold import VERSION
-from apis.copyhold.common import COLUMNS, KIN, CommonSpec, ObjectName
+from apis.copyhold.common import COLUMNS, SHARING_GROUP, CommonSpec, ObjectName
 from apis.copyhold.status import ResourceStatus
 from apis.intent import Identity, Intent, Scope, ScopeKind
 from apis.kind import Kind
@@ -48,7 +48,7 @@ KIND = Kind(
     singular="tenantresource",
     short_names=("tr",),
     namespaced=True,
-    kin=KIN,
+    sharing_group=SHARING_GROUP,
     model=TenantResource,
     lower=lower,
     columns=COLUMNS,

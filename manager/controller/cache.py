@@ -113,9 +113,9 @@ class Cache:
         self._update_indexes()
         return {uid: self._sizes[uid] for uid in self._by_home.find(self.tenancy.members(tenant)) if uid in self._sizes}
 
-    def awaiting(self, heir: Parent) -> Iterator[Parent]:
-        """The parents that wait to hand over targets to `heir`."""
-        return self._parents_referring_to(("heir", heir.uid))
+    def awaiting(self, next_owner: Parent) -> Iterator[Parent]:
+        """The parents that wait to hand over targets to `next_owner`."""
+        return self._parents_referring_to(("next_owner", next_owner.uid))
 
     def intent(self, parent: Parent) -> Intent | None:
         """The intent of a parent, or None if its spec is invalid. It is cached by generation; for a permit, by version."""
@@ -229,7 +229,7 @@ def _outline(intent: Intent) -> Intent:
 def _references(parent: Parent, intent: Intent | None) -> Iterator[Hashable]:
     yield (key := parent.ref.key)
     yield from (("dependsOn", key._replace(name=name)) for name in (intent.depends_on if intent else ()))
-    yield from (("heir", uid) for uid in parent.status.get("heirs") or ())
+    yield from (("next_owner", uid) for uid in parent.status.get("heirs") or ())
     if intent is not None and not parent.kind.namespaced:
         yield "cluster-scoped"
         if intent.scope.kind in (ScopeKind.NONE, ScopeKind.TENANT) or any(group.for_each for group in intent.groups):

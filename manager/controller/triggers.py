@@ -148,8 +148,8 @@ class Triggers:
             for parent in self.cache.users(key):
                 self.queue.add(parent.uid)
 
-    def _queue_awaiting(self, heir: Parent) -> None:
-        for other in self.cache.awaiting(heir):
+    def _queue_awaiting(self, next_owner: Parent) -> None:
+        for other in self.cache.awaiting(next_owner):
             self.queue.add(other.uid)
 
     def _queue_dependents(self, parent: Parent) -> None:

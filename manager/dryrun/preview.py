@@ -41,7 +41,7 @@ from manager.reconcile.planning.live import resource_of
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.hooks import hooks_of
 from policy.plan.messages.denials import rbac_remedy
-from policy.plan.ownership.precedence import unyielding
+from policy.plan.ownership.precedence import unforceable_conflicts
 from policy.plan.ownership.transfers import after_transfer, may_inherit, predicted_note
 from policy.plan.writing.apply_body import PreparedApply, to_apply
 from policy.plan.writing.rejections import claim, leftovers, recreates, with_remedy
@@ -315,7 +315,7 @@ def _simulate(decision: Decision, owner: Owner, live: Manifest) -> Preview:
     except Blocked as problem:
         return Preview(problem=problem)
     contested = _taken_fields(writing, live if decision.forces else inherited, owner)
-    if conflicts := unyielding(decision, contested):
+    if conflicts := unforceable_conflicts(decision, contested):
         return Preview(taken=conflicts)
     after = without(simulate_apply(inherited, writing.body, owner.manager), desired.nulls)
     after = with_owner(inherited, after, writing.body, owner.manager)

@@ -249,7 +249,7 @@ class Call:
         ref = self.given.ref
         return Kind(
             *(ref.group, ref.version, ref.kind, resource.plural, ref.kind.lower(), resource.namespaced, Model),
-            kin="library",  # no kind of the controller has this value, so `creation: Owner` shares no target
+            sharing_group="library",  # no kind of the controller has this value, so `creation: Owner` shares no target
             field_manager=library_prefix(ref.group, ref.kind),
             lower=lambda _model, _object: Intent(groups, Scope(ScopeKind.NONE), self.identity),
             prune_budget=False,

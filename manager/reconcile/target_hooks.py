@@ -4,7 +4,7 @@ from datetime import datetime
 from functools import cache
 from pkgutil import resolve_name
 
-from apis.copyhold.common import KIN
+from apis.copyhold.common import SHARING_GROUP
 from apis.kind import Parent
 from apis.meta import SUCCEEDS
 from manager.kube.interfaces import ClusterReader
@@ -45,7 +45,9 @@ class TargetHooks:
 
 def target_hooks_of(parent: Parent | Owner) -> TargetHooks:
     """The hooks of a parent. They are loaded at their first use, so the controller and every command get the same ones."""
-    succeeds_replication = isinstance(parent, Parent) and parent.kind.kin == KIN and SUCCEEDS in parent.annotations
+    succeeds_replication = (
+        isinstance(parent, Parent) and parent.kind.sharing_group == SHARING_GROUP and SUCCEEDS in parent.annotations
+    )
     return _load(_HAND_OVER if succeeds_replication else parent.traits.target_hooks)
 
 

@@ -42,7 +42,7 @@ GROWTH = 4
 @value_class
 class _Operation:
     request: Callable[[Sequence[Any]], Manifest]
-    kin: Callable[[Any], Any]  # the template or expression that an item shares with others
+    template_of: Callable[[Any], Any]  # the template or expression that an item shares with others
     needs: str
 
 
@@ -57,10 +57,15 @@ class Batches:
         self._sending: WeakValueDictionary[Turn, asyncio.Semaphore] = WeakValueDictionary()
 
     async def answers(
-        self, items: Sequence[Any], request: Callable[[Sequence[Any]], Manifest], kin: Callable[[Any], Any], *, needs: str = ""
+        self,
+        items: Sequence[Any],
+        request: Callable[[Sequence[Any]], Manifest],
+        template_of: Callable[[Any], Any],
+        *,
+        needs: str = "",
     ) -> list[Any]:
         """Return one answer per item. The items are sent in batches, which run in parallel if there are several workers."""
-        operation = _Operation(request, kin, needs)
+        operation = _Operation(request, template_of, needs)
         size = self._limits.jobs
         batches = [items[start : start + size] for start in range(0, len(items), size)]
         # With return_exceptions, no batch is left running after another has failed.
@@ -123,7 +128,7 @@ class Batches:
         overruns: dict[int, list[str]] = {}  # the namespaces of the items, by group
         answers: list[Any] = []
         for item in items:
-            slow = overruns.setdefault(id(operation.kin(item)), [])
+            slow = overruns.setdefault(id(operation.template_of(item)), [])
             origin = _item_namespace(item)
             if len(slow) >= TRIED_ITEMS or slow.count(origin) >= TRIED:
                 answers.append(Invalid(Reason.RENDER_FAILED, _SKIPPED))

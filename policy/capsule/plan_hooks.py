@@ -22,7 +22,7 @@ class HandOverHooks(PlanHooks):
         desired = item.desired
         if desired is None or predecessor is None:
             return decision
-        is_interrupted = owner.manager in live.heirs and not item.managed_by
+        is_interrupted = owner.manager in live.pending_owners and not item.managed_by
         if not (predecessor.owns(desired, live) or is_interrupted):
             return decision
 

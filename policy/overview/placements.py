@@ -11,7 +11,7 @@ from policy.ssa.field_sets import ANNOTATIONS, readable
 from policy.ssa.origin import PERMIT_MANAGER, display_title, origins
 from policy.ssa.ownership import Holding, summarize
 
-_KINDS = {kind.house: kind.kind for kind in parents(EVERY)}
+_KINDS = {kind.manager_prefix: kind.kind for kind in parents(EVERY)}
 
 
 class Placement(NamedTuple):
@@ -36,7 +36,7 @@ def placements_of(live: Manifest) -> Iterator[Placement]:
             continue
         title = display_title(origin.title) if origin else ""
         until, overrides = _permit_terms(live, holding) if holding.manager.startswith(PERMIT_MANAGER) else ("", ())
-        unnamed = f"{_KINDS.get(holding.house, 'Parent')} with the UID {holding.parent}"
+        unnamed = f"{_KINDS.get(holding.manager_prefix, 'Parent')} with the UID {holding.parent}"
         yield Placement(title or unnamed, holding.parent, key, holding.mark == "created", holding.protects, until, overrides)
 
 

@@ -195,8 +195,9 @@ class Decision:
 
         Its labels are applied even if the content must wait.
         """
-        has_heirs = self.item.live is not None and bool(self.item.live.heirs)  # that apply would remove the inherited fields
-        return self.verb == Verb.APPLY and self.item.is_joinable and not has_heirs and not self.item.protected_by
+        # That apply would remove the inherited fields.
+        has_pending_owners = self.item.live is not None and bool(self.item.live.pending_owners)
+        return self.verb == Verb.APPLY and self.item.is_joinable and not has_pending_owners and not self.item.protected_by
 
     @property
     def forces(self) -> bool:

@@ -22,8 +22,8 @@ def ignore_unpermitted(removal: Decision, record: Record, evidence: Evidence) ->
     """A tenant's parent that could not create an object does not keep it by sharing it."""
     if removal.verb != Verb.RELEASE or removal.reason != Reason.HELD_BY_ANOTHER:
         return removal
-    barred = {claim.parent for claim in evidence.claims[record.key] if not claim.permitted}
-    if barred.issuperset(hold.parent for hold in removal.item.managed_by):
+    unable = {claim.parent for claim in evidence.claims[record.key] if not claim.permitted}
+    if unable.issuperset(hold.parent for hold in removal.item.managed_by):
         ignored = tuple(replace(peer, exists=False) for peer in removal.item.peers)
         return decide(replace(removal.item, peers=ignored), evidence.owner)
     return removal
@@ -81,8 +81,8 @@ def needs_poll(decision: Decision, evidence: Evidence) -> bool:
     claims = evidence.claims[record.key]
     if any(claim.permitted is None for claim in claims):
         return True
-    heirs = (claim for claim in claims if claim.parent in change.heirs)
-    return any(not claim.rendered or _max_delay(claim, record, evidence) < inf for claim in heirs)
+    awaited = (claim for claim in claims if claim.parent in change.heirs)
+    return any(not claim.rendered or _max_delay(claim, record, evidence) < inf for claim in awaited)
 
 
 def _handover_message(claim: Claim, seconds: float) -> str:

@@ -98,6 +98,6 @@ def _deletion_of(key: Key, live: Live) -> Cleanup:
         return Cleanup.GUARDED
     if has_older_values(key, live):
         return Cleanup.DATA
-    without_groups = {kind.house for kind in parents(EVERY) if not kind.traits.has_groups}
-    is_certain = not is_container(key) and all(hold.house in without_groups for hold in holdings)
+    without_groups = {kind.manager_prefix for kind in parents(EVERY) if not kind.traits.has_groups}
+    is_certain = not is_container(key) and all(hold.manager_prefix in without_groups for hold in holdings)
     return Cleanup.DELETE if is_stateless(key) or is_certain else Cleanup.DATA

@@ -6,7 +6,7 @@ from apis.meta import PARENT_PREFIX, Manifest, text_at
 from policy.ssa.entries import Entries, entries_of, is_own, keeper, own_entry
 from policy.ssa.field_sets import Fields, fields_of, is_content, named, within
 from policy.ssa.merge_lists import merged_paths
-from policy.ssa.ownership import Holding, field_manager, heirs_in, summarize
+from policy.ssa.ownership import Holding, field_manager, pending_owners_in, summarize
 from policy.ssa.payload import Desired
 from policy.ssa.transfer import Transfer, inherited, rendered
 from policy.ssa.writers import fixed, is_parent, without_marks
@@ -36,7 +36,7 @@ def _has_created(found: Manifest, holder: str) -> bool:
 
 def _entries_of_leaver(found: Manifest, holder: str) -> Entries:
     """A parent's entry, and the fields that another parent has inherited without ever applying the object."""
-    managers = (holder, *heirs_in(found["metadata"]))
+    managers = (holder, *pending_owners_in(found["metadata"]))
     return [entry for entry in entries_of(found) if any(is_own(entry, manager) for manager in managers)]
 
 
@@ -46,17 +46,17 @@ def _is_sole_author(found: Manifest, holder: str) -> bool:
     return _has_created(found, holder) and not without_marks(fields_of(*others))
 
 
-def needs_fields(found: Manifest, holder: str, heir: str, desired: Desired | None) -> bool:
-    """Whether a release by `holder` would leave less than the manifest of `heir`. `desired` is None if that is not known."""
+def needs_fields(found: Manifest, holder: str, next_owner: str, desired: Desired | None) -> bool:
+    """Whether a release by `holder` would leave less than the manifest of `next_owner`. `desired` is None if it is unknown."""
     own = _entries_of_leaver(found, holder)
     others = [entry for entry in entries_of(found) if entry not in own]
     falling = without_marks(fields_of(*own)) - fields_of(*others)
     if desired is None:
-        has_applied = without_marks(fields_of(*(entry for entry in others if is_own(entry, heir))))
+        has_applied = without_marks(fields_of(*(entry for entry in others if is_own(entry, next_owner))))
         return bool(falling) and not has_applied
 
     merged = named(*desired.policy.merge_lists)
-    if summarize(found).held_by(heir) is None and rendered(falling & merged, desired.manifest):
+    if summarize(found).held_by(next_owner) is None and rendered(falling & merged, desired.manifest):
         return True
     falling -= _shared_lists(found, holder, desired)
     if _has_created(found, holder):
@@ -81,13 +81,13 @@ def before_release(found: Manifest, holder: str, held: Collection[Holding]) -> M
         return Transfer(lambda entry: fields if is_own(entry, holder) else frozenset())
 
     fields = without_marks(fields_of(*own))
-    heir = next((hold.manager for hold in held if hold.mark == "created"), "")
-    if heir and _is_sole_author(found, holder):
+    next_owner = next((hold.manager for hold in held if hold.mark == "created"), "")
+    if next_owner and _is_sole_author(found, holder):
         ending = within(fields, named(".subjects", ".rules", ".metadata.ownerReferences", ".metadata.finalizers"))
         merged = named(*merged_paths(found, holder.rpartition("/")[2]))
         edited = Transfer(lambda _entry: named(".subjects"))  # a user's edit must not keep the people whom the parent has added
         found = found if merged else inherited(found, own_entry(holder, version), edited)
-        return inherited(found, own_entry(heir, version), giving(fields - ending - merged))
+        return inherited(found, own_entry(next_owner, version), giving(fields - ending - merged))
 
     shared = fields_of(*(entry for entry in entries_of(found) if not is_own(entry, holder)))
     staying = fixed(fields, found["kind"]) - shared if _has_created(found, holder) else named(".roleRef") - shared

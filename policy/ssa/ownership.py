@@ -119,7 +119,7 @@ class Holding:
         return self.manager.rpartition("/")[2]
 
     @property
-    def house(self) -> str:
+    def manager_prefix(self) -> str:
         """The holder without the UID: field manager and kind."""
         return self.manager.rpartition("/")[0]
 
@@ -144,7 +144,7 @@ class Live:
     orphaned: bool = False  # it has the label ORPHANED
     taken_from: str = ""  # the value of the annotation TAKEN_FROM
     writers: tuple[Writer, ...] = ()  # the other clients, if it counts as created by a parent
-    heirs: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `heirs_in`
+    pending_owners: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `pending_owners_in`
     appliers: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `applied_by`
     earlier_permits: tuple[str, ...] = field(default=(), compare=False)  # only if it was read
 
@@ -170,7 +170,7 @@ def observe(manifest: Manifest) -> Live:
         unguarded=bool(unguarded(metadata)),
         replications=tuple(filter(None, map(replication_of, metadata.get("managedFields") or ()))),
         earlier_permits=tuple(earlier_permits(metadata)),
-        heirs=heirs_in(metadata),
+        pending_owners=pending_owners_in(metadata),
         appliers=tuple(applied_by(manifest)),
         foreign_reference=bool(live.controller) and _others_refer(metadata, live.controller),
     )
@@ -204,7 +204,7 @@ def _writers(manifest: Manifest, holdings: Iterable[Holding], controller: str) -
     return writers_of(manifest, applied_by_parents(manifest), is_child=controller in creators)
 
 
-def heirs_in(metadata: Manifest) -> tuple[str, ...]:
+def pending_owners_in(metadata: Manifest) -> tuple[str, ...]:
     """The parents that have inherited fields of an object, and have not applied it yet."""
     entries = filter(_is_apply_entry, metadata.get("managedFields") or ())
     parents = (entry for entry in entries if entry.get("manager", "").startswith(MANAGER_PREFIX))

@@ -34,16 +34,16 @@ def has_field(manifest: Manifest, field: Field) -> bool:
     return reduce(part_of, field, manifest) is not None
 
 
-def inherited(found: Manifest, heir: Manifest, transfer: Transfer) -> Manifest:
-    """The object after the transfer. `heir` is the identity of the entry that receives the fields."""
+def inherited(found: Manifest, next_owner: Manifest, transfer: Transfer) -> Manifest:
+    """The object after the transfer. `next_owner` is the identity of the entry that receives the fields."""
     entries = []
     gained = transfer.claims
-    own = heir | {"fieldsType": "FieldsV1"}
+    own = next_owner | {"fieldsType": "FieldsV1"}
     for entry in entries_of(found):
         if entry.get("subresource") and not transfer.from_subresources:
             entries.append(entry)
             continue
-        if not entry.get("subresource") and all(entry.get(key) == heir[key] for key in ("manager", "operation")):
+        if not entry.get("subresource") and all(entry.get(key) == next_owner[key] for key in ("manager", "operation")):
             own = entry
             continue
 

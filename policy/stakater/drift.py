@@ -147,7 +147,7 @@ def _is_copyhold_metadata(place: Place) -> bool:
 
 
 def _field_manager(uid: str) -> str:
-    return f"{KIND.house}/{uid}"
+    return f"{KIND.manager_prefix}/{uid}"
 
 
 def _describe_target(old: Manifest, owner: OwningInstance, template: Manifest) -> str:

@@ -49,7 +49,7 @@ def test_no_two_kinds_share_a_name() -> None:
 
 
 def test_tenant_resources_and_global_ones_can_share_targets() -> None:
-    families = {kind.kind: kind.kin for kind in kinds()}
+    families = {kind.kind: kind.sharing_group for kind in kinds()}
     assert families["TenantResource"] == families["GlobalTenantResource"] == "tenantresource"
     assert families["Tenant"] == families["TargetRecord"] == ""
 

@@ -67,7 +67,7 @@ SCOPE = {
     "manager.reconcile.pruning.finalize": "*",
     "manager.reconcile.actions.removing": "*",
     "manager.reconcile.actions.applying": "_undo",
-    "manager.reconcile.applying.ssa": "check_unchanged let_loose",
+    "manager.reconcile.applying.ssa": "check_unchanged remove_target_finalizer",
     "manager.reconcile.applying.writing": "_resolve_rejection check_recreate _may_create_by_name _check_quotas",
     "policy.ssa.hand_over": "*",
     "policy.ssa.overriding": "*",

@@ -20,7 +20,7 @@ OTHER = "uid-other"
 MANAGER = f"{GROUP}/globaltenantresource/{ME}"
 OWNER = Owner(MANAGER, ME, "platform/distributor")
 SHARED_MANAGER = "template-operator/templateinstance"
-"""The `house` value of the parents that share a field manager."""
+"""The `manager_prefix` value of the parents that share a field manager."""
 INSTANCE = Owner(f"{SHARED_MANAGER}/{ME}", ME, "platform/distributor", finalizer=OUTPUT_FINALIZER)
 FIELDS = "f0f0f0f0f0f0f0f0"
 """The default digest of the field set that Copyhold owns after an apply."""
@@ -75,10 +75,10 @@ def hold(
     *,
     fields: str = FIELDS,
     kind: str = "globaltenantresource",
-    house: str = "",
+    manager_prefix: str = "",
 ) -> Holding:
-    """A parent's proven ownership of an object. `house` stands for the field manager and the kind."""
-    return Holding(f"{house or f'{GROUP}/{kind}'}/{parent}", mark, fields)
+    """A parent's proven ownership of an object. `manager_prefix` stands for the field manager and the kind."""
+    return Holding(f"{manager_prefix or f'{GROUP}/{kind}'}/{parent}", mark, fields)
 
 
 def live(

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from apis.copyhold.common import KIN
+from apis.copyhold.common import SHARING_GROUP
 from apis.intent import Family
 from apis.kind import EVERY, Kind, Parent, find, kinds
 from apis.meta import ACCOUNTS_NAMESPACE, GROUP, Ref, text_at
@@ -129,7 +129,7 @@ def _mistake(ref: Ref, declared: Collection[tuple[str, str]]) -> str:
     candidates = [kind for kind in kinds(EVERY) if kind.kind == name]
     api_version = ref.api_version.lower()
     if "capsule" in api_version and name not in (None, *COMMON_NAMES):
-        converter = ", which `copyhold import capsule` prints" if candidates[0].kin == KIN else ""
+        converter = ", which `copyhold import capsule` prints" if candidates[0].sharing_group == SHARING_GROUP else ""
         return f"Copyhold does not serve Capsule's API ({ref.api_version}): use {candidates[0].api_version} {name}{converter}"
     if (ref.group, ref.kind) in declared:
         return ""

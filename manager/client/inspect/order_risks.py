@@ -74,7 +74,7 @@ class _Search:
             if key[:2] in TENANCY:
                 return key if key.kind == "Tenant" and key.name in left else key.kind
             if not report.data.isdisjoint(self._targets.get(key, ())):
-                return "heir"
+                return "next_owner"
             return "scoping" if key in self._scoping else "other"
 
         steps: dict[Key | str, set[Key]] = defaultdict(set)

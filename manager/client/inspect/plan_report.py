@@ -20,7 +20,7 @@ from manager.dryrun.preview import Preview
 from manager.reconcile.planning.plan_context import UnitProblem
 from policy.apply.ordering import Order
 from policy.plan.decide import Decision, Verb
-from policy.plan.ownership.precedence import unyielding
+from policy.plan.ownership.precedence import unforceable_conflicts
 from policy.plan.ownership.takeovers import takeover_note
 from policy.plan.writing.recreation import replaces_data
 from policy.removal.budget import deletes_data
@@ -116,7 +116,7 @@ class PlannedTarget:
     @property
     def force(self) -> bool:
         """Whether the apply would take over fields from other field managers."""
-        return self.decision.forces and not unyielding(self.decision, self.preview.taken)
+        return self.decision.forces and not unforceable_conflicts(self.decision, self.preview.taken)
 
     @property
     def verb(self) -> Verb:

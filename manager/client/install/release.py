@@ -72,8 +72,8 @@ async def library_owners(cluster: ApiCluster, manifest: Manifest) -> tuple[dict[
     found: dict[str, str] = {}
     unsure: set[str] = set()
     for holder in filter(is_library, applied_by(manifest)):
-        house, _, uid = holder.rpartition("/")
-        kinds = [one for one in await cluster.served() if f"{library_prefix(one.group, one.kind)}/{one.kind.lower()}" == house]
+        prefix, _, uid = holder.rpartition("/")
+        kinds = [one for one in await cluster.served() if f"{library_prefix(one.group, one.kind)}/{one.kind.lower()}" == prefix]
         try:
             owners = (await cluster.list(kinds[0], metadata=True)).items if kinds else None
         except Problem:

@@ -40,7 +40,7 @@ from policy.permits.permissions.roles import BINDINGS, Binding
 from policy.plan.decide import Decision, Verb
 from policy.plan.hooks import hooks_of
 from policy.plan.messages.remedies import field_taken
-from policy.plan.ownership.precedence import unyielding
+from policy.plan.ownership.precedence import unforceable_conflicts
 
 MAX_CONCURRENT_DRY_RUNS = 16
 """The maximum number of concurrent dry runs."""
@@ -207,7 +207,7 @@ def foreseen(decision: Decision, preview: Preview) -> Manifest:
     taken = sorted(preview.taken)
     if isinstance(problem, Forbidden):
         return row(desired.ref, "Forbidden", message=str(problem))
-    if taken and (not desired.policy.force or unyielding(decision, preview.taken)):
+    if taken and (not desired.policy.force or unforceable_conflicts(decision, preview.taken)):
         held = "; ".join(f"{path} is owned by field manager {manager}" for path, manager in sorted(preview.taken.items()))
         remedy = field_taken(desired, preview.taken.values(), permit=False)  # the permit's failure message adds the rest
         return row(desired.ref, "Conflict", taken=taken, message=f"{held}: {remedy}")

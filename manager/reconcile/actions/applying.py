@@ -66,7 +66,7 @@ async def _write(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
 
 
 async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Conflict) -> Outcome:
-    """Apply only Copyhold's labels, because a related parent (`Kind.kin`) owns the fields with other values.
+    """Apply only Copyhold's labels, because a related parent (`Kind.sharing_group`) owns the fields with other values.
 
     The object then outlives that parent.
     """

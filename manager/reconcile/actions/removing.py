@@ -11,11 +11,11 @@ from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.applying.ssa import (
     actor_for,
     check_unchanged,
-    let_loose,
     patch,
     proof_for,
     read_unchanged_metadata,
     reclaim,
+    remove_target_finalizer,
     resource_for,
     try_read,
     version_for,
@@ -51,7 +51,7 @@ async def remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
         proof=proof_for(owner),
     )
     if not gone and owner.finalizer:
-        gone = await let_loose(options.cluster, owner, decision)
+        gone = await remove_target_finalizer(options.cluster, owner, decision)
     if decision.reason == Reason.CLEANED_UP:
         return Outcome(decision, settle(decision, owner), wrote=True)
     if gone:
@@ -64,7 +64,7 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     """Release the parent's fields, and keep the object."""
     decision = await reclaim(options.cluster, owner, decision) or decision
     found = await read_for_release(options, owner, decision)
-    safe = before_release(found, owner.manager, await _heirs(options, decision))
+    safe = before_release(found, owner.manager, await _other_creators(options, decision))
     decision = await prepare_release(options, owner, decision, found, safe)
     try:
         return await apply_nothing(options, owner, decision)
@@ -113,7 +113,7 @@ async def leave_behind(options: ExecuteOptions, owner: Owner, decision: Decision
     return replace(outcome, decision=replace(decision, reason=Reason.TARGETS_LEFT_BEHIND, message=REQUIRED_FIELDS))
 
 
-async def _heirs(options: ExecuteOptions, decision: Decision) -> list[Holding]:
+async def _other_creators(options: ExecuteOptions, decision: Decision) -> list[Holding]:
     """The other parents that will delete the object. A user can forge managedFields, so their records must agree."""
     if options.created_by is None or decision.source.policy.until:  # temporary content must end
         return []

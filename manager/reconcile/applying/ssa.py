@@ -13,7 +13,7 @@ from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.planning.live import read_metadata, resource_of
 from policy.plan.decide import Decision, Owner
 from policy.plan.hooks import hooks_of
-from policy.plan.ownership.precedence import is_restricted, unyielding
+from policy.plan.ownership.precedence import is_restricted, unforceable_conflicts
 from policy.plan.writing.apply_body import PreparedApply, to_apply
 from policy.plan.writing.write_options import (
     may_release_maps,
@@ -238,7 +238,7 @@ async def send_apply(cluster: Cluster, owner: Owner, writing: PreparedApply, *, 
     except Conflict as problem:
         others = {field: manager for field, manager in problem.fields.items() if field not in writing.merged}
         others = without_managers(others, writing.previous)
-        conflicts = unyielding(decision, others)
+        conflicts = unforceable_conflicts(decision, others)
         if conflicts == problem.fields:
             raise
         if conflicts:
@@ -269,7 +269,7 @@ def _apply(
     )
 
 
-async def let_loose(cluster: Cluster, owner: Owner, decision: Decision) -> bool:
+async def remove_target_finalizer(cluster: Cluster, owner: Owner, decision: Decision) -> bool:
     """Remove Copyhold's finalizer from a terminating target. Returns whether the target is now deleted."""
     resource = resource_for(decision)
     key = decision.key

@@ -36,7 +36,7 @@ class LiveReader:
     index: TargetIndex
     exists: Callable[[str], bool]
     created_by: CreatedBy
-    related: frozenset[str]  # the field manager prefixes (`Holding.house`) of related parents (`Kind.kin`)
+    related: frozenset[str]  # the field manager prefixes (`Holding.manager_prefix`) of related parents (`Kind.sharing_group`)
     optimistic: bool = True
     argument: str = ""  # `Parent.argument`
     _absent: "dict[str, asyncio.Task[bool]]" = field(default_factory=dict, init=False)  # for uncached namespaces
@@ -115,7 +115,7 @@ class LiveReader:
         place = Key(NAMESPACES.group, NAMESPACES.kind, "", namespace)
         return await read_metadata(self.reader, NAMESPACES, place, self.actor) is None
 
-    def place_is_going(self, key: Key) -> bool:
+    def namespace_is_terminating(self, key: Key) -> bool:
         """Whether the target's namespace is terminating. Nothing is written or deleted there."""
         return bool(key.namespace) and terminating(self.tenancy.namespaces.get(key.namespace))
 
@@ -127,7 +127,7 @@ class LiveReader:
     async def creator(self, desired: Desired, holdings: tuple[Holding, ...], offered_by: tuple[str, ...] = ()) -> Holding | None:
         """A related or an offering parent that has created an object. Both its label and its record must confirm that."""
         for hold in holdings:
-            labelled = (hold.house in self.related or hold.manager in offered_by) and hold.mark == "created"
+            labelled = (hold.manager_prefix in self.related or hold.manager in offered_by) and hold.mark == "created"
             if labelled and await self.created_by(hold.parent, desired.key):
                 return hold
         return None

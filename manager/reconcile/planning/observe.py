@@ -81,7 +81,7 @@ def _is_requested(record: Record, request: PlanRequest, plan_ctx: PlanContext) -
 
 
 def _live_reader(plan_ctx: PlanContext, parent: Parent, actor: Actor) -> LiveReader:
-    related = frozenset(kind.house for kind in parents(EVERY) if kind.kin == parent.kind.kin)
+    related = frozenset(kind.manager_prefix for kind in parents(EVERY) if kind.sharing_group == parent.kind.sharing_group)
     return LiveReader(
         plan_ctx.reader,
         actor,
@@ -156,12 +156,12 @@ def _cached_item(
 ) -> Item | None:
     """The item of a target that needs no request. This is the common case, and avoids a task for each target."""
     key = target.key
-    told, live = live_reader.cached(resource_of(target), key, record, fresh=key in request.fresh)
-    if not told or (live is not None and live.held_by(manager) is None):
+    is_cached, live = live_reader.cached(resource_of(target), key, record, fresh=key in request.fresh)
+    if not is_cached or (live is not None and live.held_by(manager) is None):
         return None
     if live is not None and len(live.holdings) > 1:  # another parent may offer it, or take precedence
         return None
-    return Item(key, target, live, record, namespace_terminating=live_reader.place_is_going(key))
+    return Item(key, target, live, record, namespace_terminating=live_reader.namespace_is_terminating(key))
 
 
 async def _body(live_reader: LiveReader, target: Desired) -> Manifest | Problem | None:
@@ -192,8 +192,8 @@ async def _item(
         condition = await live_reader.explain(problem)
     live = live and hooks_of_kind(parent.kind).without_unproven(live, target.key, record, parent)
     peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
-    going = live_reader.place_is_going(target.key)
-    item = Item(target.key, target, live, record, condition, peers=peers, namespace_terminating=going)
+    is_terminating = live_reader.namespace_is_terminating(target.key)
+    item = Item(target.key, target, live, record, condition, peers=peers, namespace_terminating=is_terminating)
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
     item = hooks_of_kind(parent.kind).with_overrides(item, parent, plan_ctx.parent_of, request.now)
     item = await target_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now)
@@ -231,8 +231,10 @@ async def _unrendered_item(
             known = known and problem.reason == Reason.KIND_UNKNOWN
             unit_problem = await live_reader.explain(problem)
     peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
-    going = live_reader.place_is_going(record.key)
-    item = Item(record.key, None, live, record, unit_problem or True, known=known, peers=peers, namespace_terminating=going)
+    is_terminating = live_reader.namespace_is_terminating(record.key)
+    item = Item(
+        record.key, None, live, record, unit_problem or True, known=known, peers=peers, namespace_terminating=is_terminating
+    )
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
     item = hooks_of_kind(parent.kind).with_overrides(item, parent, plan_ctx.parent_of, request.now)
     return await with_eviction(plan_ctx, parent, item)

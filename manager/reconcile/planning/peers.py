@@ -99,9 +99,9 @@ class Peers:
 
         claims = {}
         unpermitted = await gathered(self._unpermitted_claims(plan.owner, removal) for removal in shared)
-        for removal, barred in zip(shared, unpermitted, strict=True):
-            if barred:
-                claims[removal.key] = barred
+        for removal, unable in zip(shared, unpermitted, strict=True):
+            if unable:
+                claims[removal.key] = unable
                 removals[removal.key] = replace(removal, verb=Verb.REMOVE)
         if not removals:
             return claims
@@ -120,13 +120,13 @@ class Peers:
 
     async def _unpermitted_claims(self, owner: Owner, decision: Decision) -> list[Claim]:
         """The other parents of a shared object, if none of them is known to be able to create it."""
-        barred = []
+        unable = []
         for hold in decision.item.managed_by:
             other = self._plan_ctx.parent_of(hold.parent)
             if other is None or (permitted := await self._may_create(other, owner, decision)):
                 return []
-            barred.append(Claim(other.uid, self._title_of(other), tenant=True, permitted=permitted, shares=True))
-        return barred
+            unable.append(Claim(other.uid, self._title_of(other), tenant=True, permitted=permitted, shares=True))
+        return unable
 
     async def reaching(self, namespaces: set[str]) -> list[Parent]:
         """The parents that may have targets in these namespaces. The cache is compared with a list, because a watch may lag."""
@@ -165,7 +165,7 @@ class Peers:
 
     async def _claims_of(self, other: Parent, owner: Owner, removals: Mapping[Key, Decision]) -> dict[Key, Claim]:
         found, named = await self._sample(other, removals.keys())
-        kin = other.kind.kin == self._parent.kind.kin or other.traits.has_groups
+        related = other.kind.sharing_group == self._parent.kind.sharing_group or other.traits.has_groups
         title = self._title_of(other)
         idle = await self._idle_conditions(found)
 
@@ -174,15 +174,17 @@ class Peers:
             if desired.lineage.via in removals and not has_data(removals[key].item.record):
                 continue  # the other parent copies it from a target that is removed too
             has_joined = (
-                kin and not desired.policy.condition and any(hold.parent == other.uid for hold in removals[key].item.managed_by)
+                related
+                and not desired.policy.condition
+                and any(hold.parent == other.uid for hold in removals[key].item.managed_by)
             )
-            if desired.policy.condition not in idle and (has_joined or _can_join(desired, removals[key], kin=kin)):
+            if desired.policy.condition not in idle and (has_joined or _can_join(desired, removals[key], related=related)):
                 keys.append(key)
         for key, problem in found.unknown.items():
             if key in found.of_items and not has_data(removals[key].item.record):
                 continue  # one odd item of the other parent must not keep all targets of that kind
             if other.traits.has_groups:
-                may_want = (kin and key in named) or isinstance(problem, Unavailable)
+                may_want = (related and key in named) or isinstance(problem, Unavailable)
             else:  # a chart can render anything, but an instance that fails must not delay every removal
                 may_want = key in named or has_data(removals[key].item.record)
             if may_want:
@@ -329,9 +331,9 @@ def _may_take_over(other: Parent, *, risks_data: bool) -> bool:
     return other.traits.has_groups or risks_data or _ready(other) != "True"
 
 
-def _can_join(desired: Desired, decision: Decision, *, kin: bool) -> bool:
+def _can_join(desired: Desired, decision: Decision, *, related: bool) -> bool:
     """Whether a parent can take over the existing object. If not, it can only create the object after its deletion."""
-    if kin and decision.created:
+    if related and decision.created:
         return True
-    adopts = desired.policy.creation is Creation.MERGE or (kin and desired.policy.creation is Creation.TAKE_OVER)
+    adopts = desired.policy.creation is Creation.MERGE or (related and desired.policy.creation is Creation.TAKE_OVER)
     return adopts and not desired.policy.condition

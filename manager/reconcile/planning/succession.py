@@ -19,17 +19,17 @@ async def with_offer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
     return item.with_proof(Proof.OFFERS, *(hold for hold in item.managed_by if hold.manager in holders))
 
 
-async def offering(plan_ctx: PlanContext, heir: Parent, key: Key, holdings: Iterable[Holding]) -> tuple[str, ...]:
+async def offering(plan_ctx: PlanContext, next_owner: Parent, key: Key, holdings: Iterable[Holding]) -> tuple[str, ...]:
     """The holders whose inventories offer an object to this parent."""
     holders = []
     for hold in holdings:
         other = plan_ctx.parent_of(hold.parent)
         if other is None or plan_ctx.records_of is None:
             continue
-        if heir.uid not in other.status.get("heirs", ()):
+        if next_owner.uid not in other.status.get("heirs", ()):
             continue
         record = (await plan_ctx.records_of(other)).get(key)
-        if record is not None and record.change is not None and heir.uid in record.change.heirs:
+        if record is not None and record.change is not None and next_owner.uid in record.change.heirs:
             holders.append(hold.manager)
     return tuple(holders)
 

@@ -330,9 +330,9 @@ def _still_fails(status_input: StatusInput) -> bool:
     """Whether this generation has failed and a target still fails. Ready then stays False during the retry."""
     status = status_input.parent.status
     failures = Reason.FAILED, Reason.UNHEALTHY
-    told = any(entry["type"] == "Ready" and entry.get("reason") in failures for entry in status.get("conditions") or ())
+    is_reported = any(entry["type"] == "Ready" and entry.get("reason") in failures for entry in status.get("conditions") or ())
     unmended = (record.reason != Reason.PROGRESSING for record in indexed(status_input.records).failed.values())
-    return told and status.get("observedGeneration") == status_input.parent.generation and any(unmended)
+    return is_reported and status.get("observedGeneration") == status_input.parent.generation and any(unmended)
 
 
 def _cordoned_ready(status_input: StatusInput) -> tuple[str, Reason, str]:

@@ -131,8 +131,8 @@ def _contradictions(renderings: Collection[Desired], record: Record | None) -> I
     for own in by_item.values():
         for problem in distinct(own)[1].values():
             keeping = [target for target in own if record is not None and target.part == record.part]
-            spared: Set[str] = set() if distinct(keeping)[1] else {target.unit for target in keeping}
-            yield from ((target, problem) for target in own if target.unit not in spared)
+            unaffected: Set[str] = set() if distinct(keeping)[1] else {target.unit for target in keeping}
+            yield from ((target, problem) for target in own if target.unit not in unaffected)
 
 
 def _defines(renderings: Iterable[Desired], ref: Ref) -> bool:

@@ -28,7 +28,7 @@ def overridable(key: Key, live: Live | None) -> list[Holding]:
     """The parents of an object that a permit can override."""
     if live is None or not can_record(key):
         return []
-    return [hold for hold in live.holdings if hold.house == GLOBAL.house]
+    return [hold for hold in live.holdings if hold.manager_prefix == GLOBAL.manager_prefix]
 
 
 def may_have_exceptions(key: Key, live: Live) -> bool:

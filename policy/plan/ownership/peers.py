@@ -18,7 +18,7 @@ class Proof(Enum):
     """What the inventory of another parent confirms. A user can forge managedFields, so they alone prove none of these."""
 
     JOINABLE = auto()
-    """It has created the object, and this parent may join it: the kinds are related (`Kind.kin`), or it offers the object."""
+    """It has created the object, and either offers it or has the same `Kind.sharing_group`. This parent may then join it."""
     OFFERS = auto()
     """It no longer wants the object, and waits until this parent has taken it over."""
     EVICTED = auto()

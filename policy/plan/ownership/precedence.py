@@ -61,7 +61,7 @@ def _locked_message(lockers: list[Holding], *, shares: bool) -> str:
     return f"{who} protects the object, so this parent cannot change it: give the target another name, or remove it"
 
 
-def unyielding(decision: Decision, conflicts: Mapping[str, str]) -> dict[str, str]:
+def unforceable_conflicts(decision: Decision, conflicts: Mapping[str, str]) -> dict[str, str]:
     """Those conflicts of an apply that it must not force, with their field managers."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied

@@ -53,8 +53,8 @@ def restored_origin(item: Item, owner: Owner) -> Origin | None:
     if recorded and owner.traits.in_controller:
         return next((origin for origin in named if origin.title and origin.parent != owner.parent), None)
 
-    house = owner.manager.rpartition("/")[0]
-    others = {hold.parent for hold in live.holdings if hold in item.managed_by or hold.house != house}
+    manager_prefix = owner.manager.rpartition("/")[0]
+    others = {hold.parent for hold in live.holdings if hold in item.managed_by or hold.manager_prefix != manager_prefix}
     return next((origin for origin in named if origin.title or origin.parent not in others), None)
 
 

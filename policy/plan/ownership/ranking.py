@@ -53,14 +53,14 @@ def _is_forged(hold: Holding, parent: Parent, other: Parent | None) -> bool:
 
 
 @cache
-def _local_houses() -> frozenset[str]:
-    """The `Holding.house` of the kinds whose objects are all local."""
+def _local_prefixes() -> frozenset[str]:
+    """The `Holding.manager_prefix` of the kinds whose objects are all local."""
     local = (kind for kind in parents(EVERY) if kind.namespaced and kind.of_platform is None)
-    return frozenset(kind.house for kind in local)
+    return frozenset(kind.manager_prefix for kind in local)
 
 
 def _is_local(hold: Holding, other: Parent | None) -> bool:
-    return hold.house in _local_houses() if other is None else other.is_local
+    return hold.manager_prefix in _local_prefixes() if other is None else other.is_local
 
 
 def _is_local_permit_of(account: Identity, other: Parent | None) -> bool:
@@ -88,6 +88,6 @@ def _is_same_team(first: str, second: str, world: Tenancy) -> bool:
 
 def _title(hold: Holding, other: Parent | None, parent: Parent, world: Tenancy) -> str:
     if other is None:
-        return f"the {hold.house.rpartition('/')[2]} with UID {hold.parent}"
+        return f"the {hold.manager_prefix.rpartition('/')[2]} with UID {hold.parent}"
     is_hidden = parent.is_local and other.is_local and not _is_same_team(parent.namespace, other.namespace, world)
     return f"a {other.kind.kind} of another team" if is_hidden else str(other)

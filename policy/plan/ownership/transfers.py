@@ -87,11 +87,11 @@ def after_transfer(
     decision: Decision, owner: Owner, found: Manifest, unowned: Fields = frozenset()
 ) -> tuple[Manifest, frozenset[str]]:
     """The object after the parent has inherited its fields, and the field managers whose values it may overwrite."""
-    heir = own_entry(owner.manager, decision.source.ref.api_version)
+    next_owner = own_entry(owner.manager, decision.source.ref.api_version)
     after = found
     previous = frozenset[str]()
     for transfer in _transfers(decision, owner, found, unowned):
-        after = inherited(after, heir, transfer)
+        after = inherited(after, next_owner, transfer)
         previous |= transfer.previous
 
     item = decision.item
@@ -143,5 +143,5 @@ def predicted_note(decision: Decision, after: Manifest) -> str:
     assert desired is not None  # noqa: S101 - only desired targets are applied
     live = observe(after)
     applied = applied_by_parents(after) | rendered(fields_of(*entries_of(after)), desired.manifest)
-    writers = tuple(writer for writer in writers_of(after, applied) if writer.name not in live.heirs)
+    writers = tuple(writer for writer in writers_of(after, applied) if writer.name not in live.pending_owners)
     return takeover_note(decision.item, replace(live, writers=writers)) if decision.created else ""

@@ -169,7 +169,7 @@ def test_a_kind_has_the_published_scope_and_finalizer(api_version: str, kind: st
 
 
 def test_v1_and_legacy_instances_can_share_created_targets() -> None:
-    kin = {str(kind): kind.kin for kind in parents(EVERY - NATIVE)}
+    kin = {str(kind): kind.sharing_group for kind in parents(EVERY - NATIVE)}
     assert set(kin.values()) == {"template", "template-v2"}
     assert [name for name, word in kin.items() if word == "template-v2"] == ["TemplateInstance.templates.v2.stakater.com"]
 

@@ -269,7 +269,7 @@ async def test_another_creator_needs_both_the_ownership_proof_and_a_record(held:
 
 @pytest.mark.parametrize(("namespace", "going"), [("going", True), ("solar-dev", False), ("gone", False), ("", False)])
 def test_namespace_is_terminating_only_until_it_is_deleted(namespace: str, going: bool) -> None:
-    assert sight(Reads()).place_is_going(WANT.key._replace(namespace=namespace)) is going
+    assert sight(Reads()).namespace_is_terminating(WANT.key._replace(namespace=namespace)) is going
 
 
 def test_resource_of_a_target_comes_from_its_record_without_discovery() -> None:

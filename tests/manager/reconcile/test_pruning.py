@@ -143,7 +143,7 @@ async def test_all_units_of_a_ready_parent_are_rendered_only_for_a_target_that_i
 
 
 @pytest.mark.parametrize(
-    ("desired", "controller", "kin", "joins"),
+    ("desired", "controller", "related", "joins"),
     [
         (MAP, "operator", True, True),
         (MAP, "", False, False),
@@ -154,9 +154,9 @@ async def test_all_units_of_a_ready_parent_are_rendered_only_for_a_target_that_i
         (want(write_options=WriteOptions(owner={"uid": OTHER})), "instance", True, True),
     ],
 )
-def test_a_target_is_kept_only_for_a_parent_that_can_take_it_over(desired, controller, kin, joins):
+def test_a_target_is_kept_only_for_a_parent_that_can_take_it_over(desired, controller, related, joins):
     decision = decide(item(None, replace(live(hold()), controller=controller), record()), OWNER)
-    assert _can_join(desired, decision, kin=kin) is joins
+    assert _can_join(desired, decision, related=related) is joins
 
 
 @pytest.mark.parametrize(

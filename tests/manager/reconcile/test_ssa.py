@@ -11,7 +11,7 @@ from apis.meta import Manifest
 from apis.problems import Stale
 from apis.reasons import Reason
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
-from manager.reconcile.applying.ssa import dry_run, let_loose, prepare, send
+from manager.reconcile.applying.ssa import dry_run, prepare, remove_target_finalizer, send
 from policy.plan.decide import Decision, Verb
 from policy.ssa.ownership import observe
 from policy.ssa.payload import Desired
@@ -141,7 +141,7 @@ async def test_finalizer_is_removed_from_a_terminating_object(
 ) -> None:
     server = Server(found, **left)
     removal = Decision(item(None, live(terminating=True), record()), Verb.REMOVE, Reason.TERMINATING)
-    assert await let_loose(as_cluster(server), INSTANCE, removal) is gone
+    assert await remove_target_finalizer(as_cluster(server), INSTANCE, removal) is gone
     assert server.asked == asked
 
 
@@ -149,4 +149,4 @@ async def test_finalizer_stays_on_an_object_that_is_not_terminating() -> None:
     """The delete request may never have arrived."""
     removal = Decision(item(None, live(), record()), Verb.REMOVE, Reason.NOT_WANTED)
     with pytest.raises(Stale, match="is no longer being deleted"):
-        await let_loose(as_cluster(Server(stored(finalizers=[OUTPUT_FINALIZER]))), INSTANCE, removal)
+        await remove_target_finalizer(as_cluster(Server(stored(finalizers=[OUTPUT_FINALIZER]))), INSTANCE, removal)

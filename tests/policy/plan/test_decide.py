@@ -39,8 +39,8 @@ UNREADABLE = Unavailable("the server is gone")
 # The field manager that v2 instances share.
 TAKE = WriteOptions(take=True)
 INSTANCE_WANT = want(write_options=TAKE, creation="Merge", force=True, protect=False)
-INSTANCE_HOLD = hold(house=SHARED_MANAGER)
-ANOTHER_HOLD = hold(OTHER, house=SHARED_MANAGER)
+INSTANCE_HOLD = hold(manager_prefix=SHARED_MANAGER)
+ANOTHER_HOLD = hold(OTHER, manager_prefix=SHARED_MANAGER)
 LINGERING = live(INSTANCE_HOLD, terminating=True, finalizers=(OUTPUT_FINALIZER,))
 
 # A restored object has a new UID, and its origin names an earlier parent with the same title.

@@ -12,7 +12,7 @@ from policy.stakater.plan_hooks import UNKNOWN_POLICY
 from tests.support.build import INSTANCE, ME, OTHER, OWNER, SHARED_MANAGER, hold, item, live, parent, record, want
 from tests.support.pruning import MAP, Scene
 
-OF_INSTANCE = hold(house=SHARED_MANAGER)
+OF_INSTANCE = hold(manager_prefix=SHARED_MANAGER)
 
 
 @pytest.mark.parametrize("holds", [(OF_INSTANCE,), ()])

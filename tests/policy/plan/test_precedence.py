@@ -17,8 +17,8 @@ from policy.plan.ownership.precedence import (
     overridden,
     possibly_joinable,
     sharing_note,
+    unforceable_conflicts,
     unless_outlasting,
-    unyielding,
 )
 from policy.plan.ownership.ranking import ranked
 from policy.ssa.origin import Origin
@@ -141,7 +141,7 @@ def test_orphaned_fields_do_not_stay_in_an_object_of_the_platform(above, data, v
 def test_neither_force_nor_an_agreement_takes_a_field_of_the_platform(force, expected):
     desired = replace(want(force=force), peers=((OPEN.manager, ()),))
     conflicts = {".a": OPEN.manager, ".b": "kubectl", ".both": f"kubectl, {OPEN.manager}"}
-    assert sorted(unyielding(Decision(under(OPEN, desired), Verb.APPLY, Reason.CHANGED), conflicts)) == expected
+    assert sorted(unforceable_conflicts(Decision(under(OPEN, desired), Verb.APPLY, Reason.CHANGED), conflicts)) == expected
 
 
 @pytest.mark.parametrize(

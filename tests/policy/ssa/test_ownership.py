@@ -31,7 +31,7 @@ def test_apply_entry_and_label_together_prove_ownership() -> None:
     mine = applied(f_data={"f:a": {}})
     seen = observe(stored(KUBECTL, mine, labels={MANAGED: "true", MARK: "created"}))
     assert seen == Live("u1", "10", False, (Holding(MANAGER, "created", fields_of(mine)),), writers=seen.writers)
-    assert (seen.holdings[0].parent, seen.holdings[0].house) == (ME, "copyhold.dev/globaltenantresource")
+    assert (seen.holdings[0].parent, seen.holdings[0].manager_prefix) == (ME, "copyhold.dev/globaltenantresource")
 
 
 MINE = applied()
@@ -355,7 +355,7 @@ def test_orphaning_keeps_the_content_and_the_ownership_of_other_parents(
 
 def test_field_manager_name_identifies_the_parent() -> None:
     one = hold(OTHER, kind="resourcepermit")
-    assert (one.parent, one.house) == (OTHER, "copyhold.dev/resourcepermit")
+    assert (one.parent, one.manager_prefix) == (OTHER, "copyhold.dev/resourcepermit")
 
 
 # Garbage collection.

@@ -34,7 +34,7 @@ HOLDS = st.builds(
     st.sampled_from([ME, OTHER, "uid-dead"]),
     st.sampled_from(["created", "adopted"]),
     fields=st.sampled_from([FIELDS, "x"]),
-    house=st.sampled_from([SHARED_MANAGER, "copyhold.dev/templateinstance", "copyhold.dev/globaltenantresource"]),
+    manager_prefix=st.sampled_from([SHARED_MANAGER, "copyhold.dev/templateinstance", "copyhold.dev/globaltenantresource"]),
 )
 LIVES = st.builds(
     lambda holds, **rest: live(*holds, **rest),
@@ -103,7 +103,7 @@ def test_only_an_object_with_proven_ownership_is_removed(case: tuple[Item, Owner
     [
         pytest.param(live(finalizers=()), Verb.SKIP, Reason.REPLACED, id="neither ownership proof nor finalizer"),
         pytest.param(live(finalizers=(OUTPUT_FINALIZER,)), Verb.REMOVE, Reason.NOT_WANTED, id="only the finalizer"),
-        pytest.param(live(hold(house=SHARED_MANAGER)), Verb.REMOVE, Reason.NOT_WANTED, id="only the ownership proof"),
+        pytest.param(live(hold(manager_prefix=SHARED_MANAGER)), Verb.REMOVE, Reason.NOT_WANTED, id="only the ownership proof"),
     ],
 )
 def test_orphan_without_ownership_metadata_is_left_alone(there: Live, verb: Verb, reason: Reason) -> None:
@@ -184,5 +184,5 @@ def test_takeover_is_pinned_to_the_observed_version() -> None:
     """If two instances find the same object, the server refuses the second, which then sees the first."""
     of = item(want(write_options=WriteOptions(take=True), creation="Merge"), live(version="7"))
     assert to_apply(decide(of, INSTANCE), INSTANCE, pinned=True)["metadata"]["resourceVersion"] == "7"
-    ours = replace(of, live=live(hold(house=SHARED_MANAGER), version="7"))
+    ours = replace(of, live=live(hold(manager_prefix=SHARED_MANAGER), version="7"))
     assert "resourceVersion" not in to_apply(decide(ours, INSTANCE), INSTANCE, pinned=True)["metadata"]

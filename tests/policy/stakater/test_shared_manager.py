@@ -66,7 +66,7 @@ def test_shared_entry_proves_ownership_for_the_labels_that_it_owns(manifest: Man
 
 def test_ownership_has_the_parent_the_field_manager_and_the_label_value() -> None:
     hold = observe(marked(shared(ME))).holdings[0]
-    assert (hold.parent, hold.house, hold.mark) == (ME, SHARED_MANAGER, "created")
+    assert (hold.parent, hold.manager_prefix, hold.mark) == (ME, SHARED_MANAGER, "created")
     assert isinstance(hold, Holding)
 
 

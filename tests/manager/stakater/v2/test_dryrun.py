@@ -60,7 +60,7 @@ async def rehearsed(
 
 async def test_plan_is_accepted_if_all_dry_runs_pass() -> None:
     same = target("same")
-    kept = decide(item(same, live(hold(house=SHARED_MANAGER)), record(same)), INSTANCE)
+    kept = decide(item(same, live(hold(manager_prefix=SHARED_MANAGER)), record(same)), INSTANCE)
     verdict, asked = await rehearsed(create("a"), create("b"), kept)
     assert verdict == DryRunVerdict()
     assert asked == ["a", "b"]
