@@ -3,11 +3,11 @@
 from dataclasses import field, replace
 from enum import StrEnum
 
+from apis.instance_keys import OUTPUT_FINALIZER
 from apis.meta import Key
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import Record
-from apis.stakater.marks import OUTPUT_FINALIZER
 from apis.traits import Traits, traits_of
 from apis.values import value_class
 from policy.plan.ownership.peers import Peer, Precedence, Proof
@@ -81,7 +81,7 @@ class Override:
     hold: Holding
     title: str  # with its end
     active: bool  # otherwise the parent may overwrite its fields
-    continues: bool  # it belongs to this permit's chain of follow-ups, or it ends before this booking starts
+    continues: bool = False  # it belongs to this permit's chain of follow-ups, or it ends before this booking starts
 
 
 @value_class
@@ -195,8 +195,9 @@ class Decision:
 
         Its labels are applied even if the content must wait.
         """
-        has_heirs = self.item.live is not None and bool(self.item.live.heirs)  # that apply would remove the inherited fields
-        return self.verb == Verb.APPLY and self.item.is_joinable and not has_heirs and not self.item.protected_by
+        # That apply would remove the inherited fields.
+        has_pending_owners = self.item.live is not None and bool(self.item.live.pending_owners)
+        return self.verb == Verb.APPLY and self.item.is_joinable and not has_pending_owners and not self.item.protected_by
 
     @property
     def forces(self) -> bool:

@@ -12,11 +12,10 @@ from apis.problems import Conflict, Forbidden, Rejected, Stale
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.planning.live import read_metadata, resource_of
 from policy.plan.decide import Decision, Owner
-from policy.plan.ownership.precedence import is_restricted, unyielding
-from policy.plan.writing.apply_body import to_apply
-from policy.plan.writing.overrides import concerns_exception, with_exception
+from policy.plan.hooks import hooks_of
+from policy.plan.ownership.precedence import is_restricted, unforceable_conflicts
+from policy.plan.writing.apply_body import PreparedApply, to_apply
 from policy.plan.writing.write_options import (
-    PreparedApply,
     may_release_maps,
     needs_live_object,
     prepare_apply,
@@ -164,7 +163,7 @@ async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> Prepare
 
     Raises Blocked (ControllerTaken), Stale if the object was replaced since planning, and the problems of reading.
     """
-    required = needs_live_object(decision) or concerns_exception(decision, owner)
+    required = needs_live_object(decision) or hooks_of(owner).concerns_exception(decision, owner)
     reads = required or may_release_maps(decision) or records_added_fields(decision, owner)
     if reads and (found := await try_read(cluster, owner, decision, required=required)):
         return await _prepare_for(cluster, owner, decision, found)
@@ -181,9 +180,10 @@ async def _prepare_for(cluster: Cluster, owner: Owner, decision: Decision, found
         writing = prepare_apply(decision, owner, found, await stored_entries(cluster, owner, decision, found))
     else:
         writing = prepare_pinned(decision, owner, found)
-    if concerns_exception(decision, owner):
+    hooks = hooks_of(owner)
+    if hooks.concerns_exception(decision, owner):
         check_unchanged(decision, found)
-        writing = with_exception(writing, owner, found)
+        writing = hooks.with_exception(writing, owner, found)
     return replace(writing, found=found) if records_added_fields(decision, owner) else writing
 
 
@@ -238,7 +238,7 @@ async def send_apply(cluster: Cluster, owner: Owner, writing: PreparedApply, *, 
     except Conflict as problem:
         others = {field: manager for field, manager in problem.fields.items() if field not in writing.merged}
         others = without_managers(others, writing.previous)
-        conflicts = unyielding(decision, others)
+        conflicts = unforceable_conflicts(decision, others)
         if conflicts == problem.fields:
             raise
         if conflicts:
@@ -269,7 +269,7 @@ def _apply(
     )
 
 
-async def let_loose(cluster: Cluster, owner: Owner, decision: Decision) -> bool:
+async def remove_target_finalizer(cluster: Cluster, owner: Owner, decision: Decision) -> bool:
     """Remove Copyhold's finalizer from a terminating target. Returns whether the target is now deleted."""
     resource = resource_for(decision)
     key = decision.key

@@ -12,21 +12,20 @@ from apis.reasons import Reason
 from apis.record import SHARED, Record
 from manager.common.pacing import gathered, paced
 from manager.kube.interfaces import Actor
-from manager.reconcile.planning.live import LiveReader, read_metadata, resource_of
+from manager.reconcile.planning.live import LiveReader, resource_of
 from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.succession import with_eviction, with_succession
+from manager.reconcile.planning.succession import with_eviction
 from manager.reconcile.planning.unresolved import is_known
 from manager.reconcile.rendering.desired import Rendering
 from manager.reconcile.rendering.sources import Inputs
+from manager.reconcile.target_hooks import target_hooks_of
 from policy.agenda.batching import is_among
 from policy.plan.decide import Item
+from policy.plan.hooks import hooks_of_kind
 from policy.plan.messages.denials import rbac_argument
-from policy.plan.ownership.exceptions import with_overrides
 from policy.plan.ownership.peers import Peer, Proof
 from policy.plan.ownership.precedence import possibly_joinable
-from policy.plan.ownership.provenance import without_unproven
 from policy.plan.ownership.ranking import ranked
-from policy.plan.ownership.restored_instances import earlier_instance, may_be_restored
 from policy.plan.ownership.returning import may_be_returning, orphan_digest, orphans_of
 from policy.plan.producers.sharers import narrowed
 from policy.record_index import RecordIndex
@@ -44,8 +43,7 @@ async def observe_targets(
     live_reader = _live_reader(plan_ctx, inputs.parent, inputs.actor)
     desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
     staying = await _desired_items(plan_ctx, live_reader, parent, desired, records, request, rendering.observed)
-    if inputs.intent.instance is not None:
-        staying = await _with_earlier_instances(live_reader, parent, staying, request.now)
+    staying = await target_hooks_of(parent).with_restored(live_reader, parent, staying, request.now)
 
     hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
     keys = records.of(None if request.frozen else request.units)
@@ -70,24 +68,7 @@ async def observe_records(
     items = await gathered(
         _unrendered_item(plan_ctx, live_reader, parent, record, known=True, request=request) for record in wanted
     )
-    return [await with_succession(plan_ctx, parent, item, request.now) for item in items]
-
-
-async def _with_earlier_instances(live_reader: LiveReader, parent: Parent, items: list[Item], now: datetime) -> list[Item]:
-    candidates = (item for item in items if may_be_restored(item, parent))
-    found = await gathered(_with_earlier_instance(live_reader, parent, item, now) for item in candidates)
-    by_key = {item.key: item for item in found}
-    return [by_key.get(item.key, item) for item in items]
-
-
-async def _with_earlier_instance(live_reader: LiveReader, parent: Parent, item: Item, now: datetime) -> Item:
-    """Add the instance that had applied the item before a restore. That needs more metadata than `Live` has."""
-    assert item.desired is not None  # noqa: S101 - only desired targets are taken over
-    try:
-        found = await read_metadata(live_reader.reader, resource_of(item.desired), item.key, live_reader.actor)
-    except Problem as problem:
-        return replace(item, condition=await live_reader.explain(problem))
-    return replace(item, restored=earlier_instance(found, item.record, parent, live_reader.exists, now) if found else None)
+    return [await target_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now) for item in items]
 
 
 def _is_requested(record: Record, request: PlanRequest, plan_ctx: PlanContext) -> bool:
@@ -100,7 +81,7 @@ def _is_requested(record: Record, request: PlanRequest, plan_ctx: PlanContext) -
 
 
 def _live_reader(plan_ctx: PlanContext, parent: Parent, actor: Actor) -> LiveReader:
-    related = frozenset(kind.house for kind in parents(EVERY) if kind.kin == parent.kind.kin)
+    related = frozenset(kind.manager_prefix for kind in parents(EVERY) if kind.sharing_group == parent.kind.sharing_group)
     return LiveReader(
         plan_ctx.reader,
         actor,
@@ -175,12 +156,12 @@ def _cached_item(
 ) -> Item | None:
     """The item of a target that needs no request. This is the common case, and avoids a task for each target."""
     key = target.key
-    told, live = live_reader.cached(resource_of(target), key, record, fresh=key in request.fresh)
-    if not told or (live is not None and live.held_by(manager) is None):
+    is_cached, live = live_reader.cached(resource_of(target), key, record, fresh=key in request.fresh)
+    if not is_cached or (live is not None and live.held_by(manager) is None):
         return None
     if live is not None and len(live.holdings) > 1:  # another parent may offer it, or take precedence
         return None
-    return Item(key, target, live, record, namespace_terminating=live_reader.place_is_going(key))
+    return Item(key, target, live, record, namespace_terminating=live_reader.namespace_is_terminating(key))
 
 
 async def _body(live_reader: LiveReader, target: Desired) -> Manifest | Problem | None:
@@ -209,13 +190,13 @@ async def _item(
             live = await live_reader.live(resource_of(target), target.key, record, fresh=target.key in request.fresh)
     except Problem as problem:
         condition = await live_reader.explain(problem)
-    live = live and without_unproven(live, target.key, record, parent)
+    live = live and hooks_of_kind(parent.kind).without_unproven(live, target.key, record, parent)
     peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
-    going = live_reader.place_is_going(target.key)
-    item = Item(target.key, target, live, record, condition, peers=peers, namespace_terminating=going)
+    is_terminating = live_reader.namespace_is_terminating(target.key)
+    item = Item(target.key, target, live, record, condition, peers=peers, namespace_terminating=is_terminating)
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
-    item = with_overrides(item, parent, plan_ctx.parent_of, request.now)
-    item = await with_succession(plan_ctx, parent, item, request.now)
+    item = hooks_of_kind(parent.kind).with_overrides(item, parent, plan_ctx.parent_of, request.now)
+    item = await target_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now)
     item = await with_eviction(plan_ctx, parent, item)
     if may_be_returning(item) and (orphans := orphans_of(parent)):
         return await _with_return(live_reader, item, target, orphans)
@@ -250,8 +231,10 @@ async def _unrendered_item(
             known = known and problem.reason == Reason.KIND_UNKNOWN
             unit_problem = await live_reader.explain(problem)
     peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
-    going = live_reader.place_is_going(record.key)
-    item = Item(record.key, None, live, record, unit_problem or True, known=known, peers=peers, namespace_terminating=going)
+    is_terminating = live_reader.namespace_is_terminating(record.key)
+    item = Item(
+        record.key, None, live, record, unit_problem or True, known=known, peers=peers, namespace_terminating=is_terminating
+    )
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
-    item = with_overrides(item, parent, plan_ctx.parent_of, request.now)
+    item = hooks_of_kind(parent.kind).with_overrides(item, parent, plan_ctx.parent_of, request.now)
     return await with_eviction(plan_ctx, parent, item)

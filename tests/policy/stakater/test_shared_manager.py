@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
+from apis.instance_keys import OUTPUT_FINALIZER, STRICT
 from apis.meta import MANAGED, PARENT_PREFIX, Manifest
-from apis.stakater.marks import OUTPUT_FINALIZER, STRICT
 from policy.ssa.ownership import Holding, applied_by, entry_of, field_manager, observe, orphan_patch, without_finalizer
 from tests.support.build import ME, OTHER, SHARED_MANAGER, applied, entry, stored
 
@@ -66,7 +66,7 @@ def test_shared_entry_proves_ownership_for_the_labels_that_it_owns(manifest: Man
 
 def test_ownership_has_the_parent_the_field_manager_and_the_label_value() -> None:
     hold = observe(marked(shared(ME))).holdings[0]
-    assert (hold.parent, hold.house, hold.mark) == (ME, SHARED_MANAGER, "created")
+    assert (hold.parent, hold.manager_prefix, hold.mark) == (ME, SHARED_MANAGER, "created")
     assert isinstance(hold, Holding)
 
 
