@@ -1,4 +1,4 @@
-"""Decides from whom a write inherits fields: another parent, a Capsule replication, or another client."""
+"""Decides from whom a write inherits fields: another parent, or another client."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -8,6 +8,7 @@ from apis.meta import Manifest
 from apis.reasons import Reason
 from apis.record import Record
 from policy.plan.decision import Decision, Item, Owner, Verb
+from policy.plan.hooks import hooks_of
 from policy.plan.ownership.precedence import locks, overridden
 from policy.plan.ownership.takeovers import takeover_note, unfinished
 from policy.ssa.entries import entries_of, own_entry
@@ -16,7 +17,6 @@ from policy.ssa.hand_over import from_parents
 from policy.ssa.overriding import evicted, exclusive_fields, over_co_owners, over_local_parents
 from policy.ssa.ownership import Holding, observe
 from policy.ssa.payload import Desired
-from policy.ssa.predecessor import from_replication
 from policy.ssa.take_over import TakeOver
 from policy.ssa.transfer import Transfer, inherited, rendered
 from policy.ssa.writers import applied_by_parents, writers_of
@@ -28,7 +28,7 @@ def may_inherit(decision: Decision, owner: Owner) -> bool:
     item = decision.item
     if item.live is None:
         return False
-    if item.offered_by or _succeeds_replication(decision, owner) or _overrides(decision, owner):
+    if item.offered_by or hooks_of(owner).inherits(decision, owner) or _overrides(decision, owner):
         return True
     return decision.reason == Reason.TAKE_OVER or _completes(decision, owner) or _repeats(decision)
 
@@ -62,10 +62,6 @@ def with_exclusive_fields(record: Record, decision: Decision, owner: Owner, appl
     return replace(record, exclusive=exclusive_fields(applied, owner.manager, _exclusive(decision.item)))
 
 
-def _succeeds_replication(decision: Decision, owner: Owner) -> bool:
-    return owner.predecessor is not None and owner.predecessor.has_applied(decision.key, decision.item.live)
-
-
 def _completes(decision: Decision, owner: Owner) -> bool:
     """Whether this is the first edit of a target whose takeover is unfinished. A repair or a restore is no edit."""
     item = decision.item
@@ -91,11 +87,11 @@ def after_transfer(
     decision: Decision, owner: Owner, found: Manifest, unowned: Fields = frozenset()
 ) -> tuple[Manifest, frozenset[str]]:
     """The object after the parent has inherited its fields, and the field managers whose values it may overwrite."""
-    heir = own_entry(owner.manager, decision.source.ref.api_version)
+    next_owner = own_entry(owner.manager, decision.source.ref.api_version)
     after = found
     previous = frozenset[str]()
     for transfer in _transfers(decision, owner, found, unowned):
-        after = inherited(after, heir, transfer)
+        after = inherited(after, next_owner, transfer)
         previous |= transfer.previous
 
     item = decision.item
@@ -118,8 +114,7 @@ def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Field
 
     if item.offered_by:
         yield from_parents(found, item.desired, item.offered_by)
-    if owner.predecessor is not None and _succeeds_replication(decision, owner):
-        yield from_replication(found, owner.predecessor.prefix, created=decision.created)
+    yield from hooks_of(owner).transfers(decision, owner, found)
     if decision.reason != Reason.TAKE_OVER and _overrides(decision, owner):
         yield from _overriding_transfers(decision, item.desired, owner, found)
 
@@ -148,5 +143,5 @@ def predicted_note(decision: Decision, after: Manifest) -> str:
     assert desired is not None  # noqa: S101 - only desired targets are applied
     live = observe(after)
     applied = applied_by_parents(after) | rendered(fields_of(*entries_of(after)), desired.manifest)
-    writers = tuple(writer for writer in writers_of(after, applied) if writer.name not in live.heirs)
+    writers = tuple(writer for writer in writers_of(after, applied) if writer.name not in live.pending_owners)
     return takeover_note(decision.item, replace(live, writers=writers)) if decision.created else ""
