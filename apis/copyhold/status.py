@@ -188,10 +188,7 @@ class Records(Ruled):
     """The number of targets in the inventory."""
     ready: int | None = None
     """The number of targets that are Ready."""
-    shards: Annotated[
-        tuple[RecordShard, ...],
-        Field(json_schema_extra={"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"]}),
-    ] = ()
+    shards: tuple[RecordShard, ...] = ()  # with the list type `map`, managedFields would repeat each entry
     """The TargetRecords and their digests. Copyhold never treats a missing or damaged TargetRecord as empty."""
 
 

@@ -228,10 +228,10 @@ def test_size_of_the_largest_inline_status_is_limited():
         pytest.param(Layout(), 200, Layout(), id="few are inline"),
         pytest.param(Layout(), 201, Layout(1), id="more need one shard"),
         pytest.param(Layout(1), 200, Layout(), id="few again"),
-        pytest.param(Layout(1), 1_001, Layout(2), id="grows when full"),
-        pytest.param(Layout(), 2_001, Layout(4), id="always a power of two"),
-        pytest.param(Layout(4), 1_000, Layout(4), id="a quarter full: stays"),
-        pytest.param(Layout(4), 999, Layout(1), id="less than a quarter: shrinks"),
+        pytest.param(Layout(1), 251, Layout(2), id="grows when full"),
+        pytest.param(Layout(), 501, Layout(4), id="always a power of two"),
+        pytest.param(Layout(4), 250, Layout(4), id="a quarter full: stays"),
+        pytest.param(Layout(4), 249, Layout(1), id="less than a quarter: shrinks"),
     ],
 )
 def test_shards_double_when_full_and_merge_when_mostly_empty(current, count, expected):
@@ -240,10 +240,10 @@ def test_shards_double_when_full_and_merge_when_mostly_empty(current, count, exp
 
 def test_one_large_namespace_is_split_by_name():
     large = many(4_500, each=4_500)
-    assert choose(Layout(), large) == Layout(8, ShardBy.NAME)
+    assert choose(Layout(), large) == Layout(32, ShardBy.NAME)
     smaller = many(1_500, each=1_500)
-    assert choose(Layout(2, ShardBy.NAME), smaller) == Layout(2, ShardBy.NAME)
-    assert choose(Layout(2), smaller) == Layout(2)
+    assert choose(Layout(8, ShardBy.NAME), smaller) == Layout(8, ShardBy.NAME)
+    assert choose(Layout(8), smaller) == Layout(8)
 
 
 def test_no_two_layouts_share_a_name():

@@ -4,6 +4,8 @@ from collections import Counter
 
 import pytest
 
+from manager.reconcile.storage.inventory import Inventory
+from policy.inventory import stored_size
 from tests.scenario.removal.manifests import binding, confirm, for_tenant
 from tests.scenario.test_batches import observed
 from tests.scenario.test_delete_budget import fleet
@@ -109,3 +111,61 @@ def test_a_removal_takes_hardly_more_than_one_request(private_stage, namespaces,
         stage.ready(parent, timeout=300)
     sent = Counter(request.method for request in manager.since(before))
     assert 1 <= sent.total() / (20 * namespaces) <= 1.05, sent
+
+
+def inventory_writes(monkeypatch):
+    """The size in bytes of each TargetRecord and parent that the API server has stored for an inventory."""
+    sizes = []
+
+    def measured(write):
+        async def measuring(*arguments):
+            answer = await write(*arguments)
+            sizes.append(stored_size(answer))
+            return answer
+
+        return measuring
+
+    for name in ("_create", "_replace", "_send"):
+        monkeypatch.setattr(Inventory, name, measured(getattr(Inventory, name)))
+    return sizes
+
+
+def large_cluster(stage):
+    """A controller and a Tenant with 500 namespaces."""
+    tenant = stage.tenant(of=stage.mark)
+    for number in range(500):
+        stage.namespace(f"n{number}", tenant)
+    return stage.manager(), tenant
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize(("targets", "limit"), [(3, 40_000), (30, 60_000)], ids=["small", "ten times the size"])
+def test_a_new_namespace_stores_few_bytes_for_a_parent(private_stage, monkeypatch, targets, limit):
+    stage, sizes = private_stage, inventory_writes(monkeypatch)
+    manager, tenant = large_cluster(stage)
+    stage.ready(for_tenant(stage, "owner", group(*settings(targets), policy=OPEN)), timeout=600)
+    manager.idle()
+    sizes.clear()
+    stage.namespace("new", tenant)
+    eventually(lambda: sizes)
+    manager.idle()
+    assert len(sizes) == 3
+    assert sum(sizes) < limit
+
+
+@pytest.mark.soak
+def test_a_rollout_of_2000_targets_writes_its_inventory_at_most_60_times(private_stage, monkeypatch):
+    stage, sizes = private_stage, inventory_writes(monkeypatch)
+    manager, _ = large_cluster(stage)
+    selector, targets = {"matchLabels": {"of": stage.mark}}, settings(4)
+    parent = stage.global_resource("owner", group(*targets, policy=OPEN), tenantSelector=selector, rollout={})
+    stage.ready(parent, timeout=600)
+    manager.idle()
+    assert len(sizes) <= 60
+
+    sizes.clear()
+    for target in targets:
+        target["data"]["a"] = "2"
+    stage.ready(stage.edit(parent, resources=[group(*targets, policy=OPEN)]), timeout=600)
+    manager.idle()
+    assert len(sizes) <= 60

@@ -158,9 +158,6 @@ spec:
                           description: The number of targets in the TargetRecord.
                           type: integer
                           format: int64
-                    x-kubernetes-list-map-keys:
-                    - name
-                    x-kubernetes-list-type: map
               conditions:
                 description: The InstallSucceeded, Ready, Running, Reconciling and Stalled conditions.
                 type: array

@@ -14,6 +14,7 @@ from apis.record import PendingChange, Record
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.reconcile.storage.inventory import Inventory, merge_patch, sweep
+from policy.record_index import RecordIndex
 from tests.realserver.access import Access
 from tests.support.objects import Fault, Objects, no_fault
 from tests.support.real import connect
@@ -77,7 +78,7 @@ async def test_written_records_are_loaded(count):
 
 async def test_shards_are_written_before_the_status_that_counts_them():
     objects, memory = await written({})
-    await memory.write(many(1_500), {})
+    await memory.write(many(400), {})
     assert objects.log == [
         f"create targetrecords {UID}-2",
         f"create targetrecords {UID}-3",
@@ -131,6 +132,50 @@ async def test_only_the_shard_that_changed_is_replaced():
     assert objects.log[0].startswith("replace targetrecords")
 
 
+ROLLING = {"rollout": {"phase": "Progressing"}}
+
+
+async def grown(count: int, added: int, **status) -> tuple[Objects, Inventory, RecordIndex]:
+    """A saved inventory, and its index with further records."""
+    index = RecordIndex(many(count))
+    objects, memory = await written(index, **status)
+    index.update(many(count + added))
+    return objects, memory, index
+
+
+async def test_a_new_target_is_recorded_without_a_write_of_the_status():
+    objects, memory, index = await grown(1_500, 10)
+    assert await memory.write_shards(index)
+    assert [line.split()[:2] for line in objects.log] == [["replace", "targetrecords"]]
+    assert await loaded(objects) == many(1_510)
+    assert await memory.write(index, {})
+    assert objects.log[1:] == ["patch globaltenantresources baseline/status"]
+    assert parent(objects).status["size"] == 1_510
+
+
+@pytest.mark.parametrize(("count", "status"), [(100, {}), (2_000, {}), (1_500, ROLLING)], ids=["inline", "full", "rollout"])
+async def test_another_layout_and_a_rollout_need_the_status(count, status):
+    objects, memory, index = await grown(count, 10, **status)
+    assert (await memory.write_shards(index), objects.log) == (False, [])
+    await memory.write(index, status)
+    assert await loaded(objects) == many(count + 10)
+
+
+@pytest.mark.parametrize("change", [{"labels": {"a": "b"}}, {"uid": "recreated"}])
+async def test_the_shards_alone_do_not_count_if_the_parent_has_changed(change):
+    objects, memory, index = await grown(1_500, 10)
+    stored = parent(objects).object
+    objects.put(PARENTS, stored | {"metadata": stored["metadata"] | change})
+    assert not await memory.write_shards(index)
+
+
+async def test_a_rollout_keeps_its_records_in_few_shards_until_it_is_complete():
+    objects, memory = await written(many(2_000))
+    for status, shards in (({}, 8), (ROLLING, 1), ({"rollout": {"phase": "Halted"}}, 1), ({"rollout": {"phase": "Complete"}}, 8)):
+        await memory.write(many(2_000), status)
+        assert (len(objects.objects(RECORDS)), await loaded(objects)) == (shards, many(2_000))
+
+
 @pytest.mark.parametrize("count", [0, 150, 1_500])
 async def test_nothing_is_written_when_nothing_differs(count):
     status = {"observedGeneration": 1, "conditions": [{"type": "Ready"}], "serviceAccount": {"name": "x"}}
@@ -151,20 +196,20 @@ async def test_dropped_status_fields_are_removed():
 
 async def test_shard_names_its_parent_and_has_no_owner_reference():
     """With an owner reference, foreground deletion of the parent would delete the inventory first."""
-    objects, _ = await written(many(300))
+    objects, _ = await written(many(240))
     [shard] = objects.objects(RECORDS)
     assert shard["parent"] == {"group": "copyhold.dev", "kind": KIND.kind, "namespace": "", "name": "baseline", "uid": UID}
     assert shard["metadata"]["finalizers"] == [FINALIZER]
     assert "ownerReferences" not in shard["metadata"]
-    assert (shard["shard"], shard["count"]) == (1, 300)
-    assert parent(objects).status["records"]["shards"] == [{"name": f"{UID}-1", "count": 300, "digest": shard["digest"]}]
+    assert (shard["shard"], shard["count"]) == (1, 240)
+    assert parent(objects).status["records"]["shards"] == [{"name": f"{UID}-1", "count": 240, "digest": shard["digest"]}]
 
 
 # Missing and damaged
 
 
 async def test_missing_shard_that_the_status_counts_is_unresolved():
-    objects, _ = await written(many(1_500))
+    objects, _ = await written(many(400))
     del objects.stored[("targetrecords", "", f"{UID}-3")]
     with pytest.raises(Blocked, match="does not exist") as caught:
         await loaded(objects)
@@ -173,7 +218,7 @@ async def test_missing_shard_that_the_status_counts_is_unresolved():
 
 @pytest.mark.parametrize("field", ["data", "digest", "count"])
 async def test_shard_with_a_missing_field_is_unresolved(field):
-    objects, _ = await written(many(300))
+    objects, _ = await written(many(240))
     [shard] = objects.objects(RECORDS)
     objects.put(RECORDS, {key: value for key, value in shard.items() if key != field})
     with pytest.raises(Blocked) as caught:
@@ -183,17 +228,17 @@ async def test_shard_with_a_missing_field_is_unresolved(field):
 
 async def test_a_parent_read_before_its_layout_changed_is_read_again():
     """A lagging watch can deliver a status that lists shards which are already deleted."""
-    objects, memory = await written(many(300))
+    objects, memory = await written(many(240))
     lagging = parent(objects)
     await memory.write(many(1_500), {})
     assert (await Inventory.load(objects, lagging)).records == many(1_500)
 
 
 async def test_deleted_shard_is_recreated_by_a_replica_that_has_its_records():
-    objects, memory = await written(many(300))
+    objects, memory = await written(many(240))
     del objects.stored[("targetrecords", "", f"{UID}-1")]
-    await memory.write(touched(many(300), "team-1"), {})
-    assert await loaded(objects) == touched(many(300), "team-1")
+    await memory.write(touched(many(240), "team-1"), {})
+    assert await loaded(objects) == touched(many(240), "team-1")
 
 
 # Other writers
@@ -233,23 +278,23 @@ async def test_status_write_by_another_replica_makes_the_inventory_stale():
 
 
 async def test_shard_write_by_another_replica_makes_the_inventory_stale():
-    objects, memory = await written(many(300))
+    objects, memory = await written(many(240))
     other = await Inventory.load(objects, parent(objects))
-    await other.write(touched(many(300), "team-1"), {})
+    await other.write(touched(many(240), "team-1"), {})
     with pytest.raises(Stale):
-        await memory.write(touched(many(300), "team-2"), {})
-    assert await loaded(objects) == touched(many(300), "team-1")
+        await memory.write(touched(many(240), "team-2"), {})
+    assert await loaded(objects) == touched(many(240), "team-1")
 
 
 async def test_a_label_on_a_shard_does_not_disturb_a_write():
-    objects, memory = await written(many(300))
+    objects, memory = await written(many(240))
     [shard] = objects.objects(RECORDS)
     shard["metadata"]["labels"]["team"] = "x"
     objects.put(RECORDS, shard)
-    await memory.write(touched(many(300), "team-1"), {})
+    await memory.write(touched(many(240), "team-1"), {})
     [after] = objects.objects(RECORDS)
     assert after["metadata"]["labels"]["team"] == "x"
-    assert await loaded(objects) == touched(many(300), "team-1")
+    assert await loaded(objects) == touched(many(240), "team-1")
 
 
 @pytest.mark.parametrize("successor", [None, "another"], ids=["deleted", "replaced"])
@@ -266,7 +311,7 @@ async def test_recreated_parent_counts_as_deleted(successor):
 # Failures
 
 
-STATES = {"none": many(0), "inline": many(100), "few": many(300), "more": many(1_500), "touched": touched(many(1_500), "team-3")}
+STATES = {"none": many(0), "inline": many(100), "few": many(240), "more": many(400), "touched": touched(many(400), "team-3")}
 
 
 def at(number: int, what: str) -> Fault:
@@ -321,7 +366,7 @@ async def test_forgetting_an_inline_inventory_costs_no_request():
 
 
 async def test_sweep_deletes_the_shards_of_deleted_parents():
-    objects, _ = await written(many(300))
+    objects, _ = await written(many(240))
     assert await sweep(objects, set()) == 0
     del objects.stored[("globaltenantresources", "", "baseline")]
     assert await sweep(objects, {UID}) == 0
@@ -364,7 +409,7 @@ def an_instance() -> Parent:
 
 
 async def test_a_sweep_keeps_the_shards_of_an_unknown_kind():
-    objects, _ = await written(many(300))
+    objects, _ = await written(many(240))
     [shard] = objects.objects(RECORDS)
     objects.put(RECORDS, shard | {"parent": shard["parent"] | {"kind": "Unheard"}})
     with pytest.raises(Blocked, match=r"Unheard\.copyhold\.dev"):
@@ -414,7 +459,7 @@ async def test_real_server_stores_the_inventory_unchanged(cluster: ApiCluster, t
         key: replace(each, ok=False, reason=Reason.REFUSED, message="no", seen="s", pending=True)
         for key, each in many(60).items()
     }
-    for records in (many(3, account="a/b", gone="2026-01-01T00:00:00Z"), many(2_500) | failed, many(300), {}):
+    for records in (many(3, account="a/b", gone="2026-01-01T00:00:00Z"), many(2_500) | failed, many(240), {}):
         assert await memory.write(records, {"observedGeneration": 1})
         fresh = await cluster.get(PARENTS, "", manifest["metadata"]["name"])
         again = await Inventory.load(cluster, Parent(KIND, fresh))

@@ -1263,9 +1263,6 @@ spec:
                           description: The number of targets in the TargetRecord.
                           type: integer
                           format: int64
-                    x-kubernetes-list-map-keys:
-                    - name
-                    x-kubernetes-list-type: map
               pruned:
                 description: The removals of the last hour. They count against the delete budget, which blocks unexpectedly
                   large removals.

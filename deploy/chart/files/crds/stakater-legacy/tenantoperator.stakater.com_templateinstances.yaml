@@ -129,9 +129,6 @@ spec:
                           description: The number of targets in the TargetRecord.
                           type: integer
                           format: int64
-                    x-kubernetes-list-map-keys:
-                    - name
-                    x-kubernetes-list-type: map
               status:
                 description: '`Deployed` or `Failed`. Empty until the result is known.'
                 type: string

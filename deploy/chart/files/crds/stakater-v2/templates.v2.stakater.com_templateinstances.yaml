@@ -524,9 +524,6 @@ spec:
                           description: The number of targets in the TargetRecord.
                           type: integer
                           format: int64
-                    x-kubernetes-list-map-keys:
-                    - name
-                    x-kubernetes-list-type: map
             default:
               observedGeneration: -1
     subresources:
