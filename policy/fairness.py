@@ -12,6 +12,14 @@ def may_start(running: int, free: int) -> bool:
     return running < SHARE * free
 
 
+def may_exceed_pool(running: int, *, has_slow: bool, was_quick: bool) -> bool:
+    """Whether a tenant with `running` requests may use the slot of a slow one, provided that the server itself is quick.
+
+    Its first request shows whether its others would hang too. `was_quick` says that its last response took little time.
+    """
+    return running == 0 or (was_quick and not has_slow)
+
+
 def tenant_of(parent: Parent, world: Tenancy) -> str:
     """The Tenant of a parent, or else its namespace. It is "" for a cluster-scoped parent."""
     return tenant_at(parent.namespace, world)

@@ -82,6 +82,7 @@ class Client:
         self.endpoint = endpoint
         self._limit = connections
         self._spare = spare
+        self._at_once = connections  # the connections that are opened without a wait
         self._gate = gate
         self._credentials = endpoint.credentials
         self._fixed = f"Host: {endpoint.authority}\r\nUser-Agent: {USER_AGENT}\r\n"
@@ -289,7 +290,7 @@ class Client:
                 if self._usable(connection) and now - connection.idle_since < IDLE:
                     return connection
                 connection.abort()
-            if self._slots < self._limit:
+            if self._slots < self._at_once:
                 self._slots += 1
                 return await self._open(loop, label, deadline)
             waited = await self._wait(loop, label, deadline)

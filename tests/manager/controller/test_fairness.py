@@ -9,7 +9,7 @@ import pytest
 from apis.intent import Group
 from apis.meta import Ref
 from apis.problems import Invalid
-from manager.app.fair_client import FairClient
+from manager.app.request_slots import Flow, RequestSlots
 from manager.common.plan_memory import PlanMemory, check_kept, keep
 from manager.common.progress import Progress
 from manager.common.source_budget import SourceBudget
@@ -21,8 +21,6 @@ from manager.render.documents import Job
 from manager.render.pool import Renderer
 from manager.render.wire import WorkerLimits
 from manager.telemetry.usage import TOP, WINDOW, ParentUsage
-from manager.transport.client import Client
-from manager.transport.endpoint import Endpoint
 from policy.memory import MIB
 
 
@@ -196,20 +194,17 @@ async def test_a_second_large_plan_of_a_tenant_waits_without_its_memory():
     await asyncio.gather(*tasks)
 
 
-async def test_hanging_requests_of_a_tenant_leave_connections_for_another(monkeypatch):
-    sent = []
-
-    async def hang(_client, _method, path, **_options):
-        sent.append(path)
-        await asyncio.Event().wait()
-
-    async def request(tenant):
-        TURN.set(Turn(tenant))
-        await client.request("GET", tenant)
-
-    monkeypatch.setattr(Client, "request", hang)
-    client = FairClient(Endpoint("127.0.0.1", 1), connections=8)
-    tasks = [asyncio.create_task(request(tenant)) for tenant in "a" * 20 + "b"]
+async def test_a_free_connection_goes_to_the_tenant_with_the_fewest_and_survives_cancellations():
+    slots = RequestSlots(3, spare=0, slow_after=3600, probe=None)
+    a, b = Flow("a", "PATCH"), Flow("b", "PATCH")
+    taken = [slots.try_acquire(a) for _ in range(3)]
+    waiting = [asyncio.create_task(slots.acquire(flow)) for flow in (a, b, b, b)]
     await settle()
-    await cancel(*tasks)
-    assert sent == [*"aaaaaab"]
+    await cancel(waiting[1])
+    slots.release(taken[0], was_served=True)
+    await cancel(waiting[2])  # it has just got the slot
+    await settle()
+    assert (waiting[0].done(), waiting[3].done()) == (False, True)
+    slots.release(taken[1], was_served=True)
+    assert (await waiting[0]).flow == a
+    assert slots.try_acquire(b) is None
