@@ -15,6 +15,8 @@ from manager.client.inspect import planner
 from manager.reconcile.context import Clock, Observer, ReconcileContext
 from manager.reconcile.planning.plan_context import PlanContext
 from manager.render import jinja
+from manager.render.helm.pull.archive import inspect
+from manager.render.helm.pull.job import PullLimits
 from manager.render.taint import CheckedText, Tainted
 from manager.render.text import Unreadable, document
 from manager.stakater.rendering import TemplateSource
@@ -79,6 +81,11 @@ def _item(kin: bool = False, held: tuple[Holding, ...] = (), **given: Any) -> de
     if kin and not peers:
         peers.append(Peer(Holding("", "created", ""), exists=False, proofs=proofs))
     return decision.Item(**given, peers=tuple(peers))
+
+
+def leaves(archive: bytes, limits: PullLimits) -> bool:
+    """Whether a schema of a chart has an external reference."""
+    return inspect(archive, limits).remote_schema
 
 
 def reads_back(text: str) -> bool:

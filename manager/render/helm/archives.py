@@ -58,6 +58,7 @@ class Archive:
     remote_schema: bool
     good_until: float  # a time of the monotonic clock
     outage: str = ""  # why the last attempt to pull it again has failed
+    api_groups: frozenset[str] | None = None  # those that it can see in `.Capabilities`; None for all
 
 
 class Archives:
@@ -170,7 +171,8 @@ class Archives:
             pulled = Pulled(**said["pulled"])
             if pulled.digest_mismatch:
                 logger().warning("chart does not match the digest in its index", chart=str(chart), digest=pulled.digest)
-            return Archive(into, pulled.digest, pulled.size, pulled.remote_schema, good)
+            groups = None if pulled.api_groups is None else frozenset(pulled.api_groups)
+            return Archive(into, pulled.digest, pulled.size, pulled.remote_schema, good, api_groups=groups)
         why = f"failed to pull {chart}: {said.get('unreachable') or said.get('unfit')}"
         if "unreachable" in said and any(name.lower() in ("http_proxy", "https_proxy") and environ[name] for name in environ):
             why += " (chart pulls do not use HTTPS_PROXY or HTTP_PROXY)"

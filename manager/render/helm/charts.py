@@ -99,11 +99,11 @@ class Charts:
             async with self._runs:
                 return await self._run_helm(program, release, await self._archives.get(release.chart), lookup)
 
-    async def digest(self, release: Release) -> str:
-        """The digest of the chart's archive. Raises like `render`, without running helm."""
+    async def archive(self, release: Release) -> Archive:
+        """The chart's archive. Raises like `render`, without running helm."""
         with rendering():
             await self._programs.of(release.major)
-            return (await self._archives.get(release.chart)).digest
+            return await self._archives.get(release.chart)
 
     def outage(self, chart: ChartRef) -> str:
         """Why the last archive of a chart is in use although the repository may have a newer one, or an empty string."""

@@ -41,6 +41,7 @@ from policy.stakater.generated.changes import (
     after_context_change,
     after_edit,
     after_rotation,
+    can_notice,
     change_of,
     is_edited,
     without_stored,
@@ -128,6 +129,10 @@ class Keeper:
         match change_of(stored.basis, basis):
             case BasisChange.NONE:
                 return stored
+            case BasisChange.CAPABILITIES if isinstance(source, ChartSource) and not can_notice(
+                source.api_groups, stored, basis, own.records
+            ):
+                return stored
             case BasisChange.CAPABILITIES if await _ignores_capabilities(source, stored, basis, own, self._lane):
                 return replace(stored, basis=basis)
             case BasisChange.ROTATION:
@@ -167,11 +172,9 @@ class Keeper:
     ) -> StoredRendering:
         if isinstance(source, GoSource):
             return StoredRendering(basis, await probe_template(source, own.namespace, self._lane))
-        probe = ChartProbe(source, own, basis.capabilities, self._lane)
-        objects, hooks = await probe.probe(looks_up=looks_up)
         capabilities = basis.capabilities or await self.capabilities.read()
-        objects = await probe.settle(objects, capabilities)
-        return StoredRendering(basis, await probe.find_preserved(objects, capabilities), hooks)
+        objects, hooks = await ChartProbe(source, own, basis.capabilities, self._lane).probe(capabilities, looks_up=looks_up)
+        return StoredRendering(basis, objects, hooks)
 
     async def _take_live_values(
         self, rendering: StoredRendering, own: OwnObjects

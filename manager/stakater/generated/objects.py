@@ -109,6 +109,7 @@ class OwnLookup:
     """The `Lookup` of one run of helm. It finds the `assumed` objects as if they were applied."""
 
     def __init__(self, own: OwnObjects, assumed: Objects = ()) -> None:
+        self.was_called = False
         self.found = False
         self._own = own
         self._assumed: Mapping[Key, Manifest] = {key_of(item.manifest, own.namespace): item.manifest for item in assumed}
@@ -119,6 +120,7 @@ class OwnLookup:
 
     async def __call__(self, kind: ServedKind, namespace: str, name: str) -> list[Manifest]:
         """The instance's objects of a kind. An empty namespace or name matches all."""
+        self.was_called = True
         keys = [key for key in self._keys.get((kind.group, kind.kind, name), ()) if namespace in ("", key.namespace)]
         objects = [manifest for key in keys if (manifest := await self._find(key, kind))]
         self.found = self.found or bool(objects)

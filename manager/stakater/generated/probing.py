@@ -1,5 +1,7 @@
 """Renders a Go template or a chart several times, to learn which fields are generated and which of them `lookup` keeps."""
 
+from contextlib import suppress
+
 from apis.meta import Ref
 from apis.problems import Invalid
 from apis.values import value_class
@@ -16,6 +18,7 @@ from policy.stakater.generated.fields import (
     Objects,
     RenderedObject,
     are_equivalent,
+    as_stored,
     find_generated,
     key_of,
     settled,
@@ -46,22 +49,45 @@ class ChartProbe:
     capabilities: Capabilities | None
     lane: Lane
 
-    async def probe(self, *, looks_up: bool) -> tuple[Objects, tuple[Ref, ...]]:
-        """The objects with their generated fields, and the hooks."""
+    async def probe(self, capabilities: Capabilities, *, looks_up: bool) -> tuple[Objects, tuple[Ref, ...]]:
+        """The objects with their generated fields, and the hooks. `capabilities` are for the runs that try out `lookup`."""
+        namespace = self.own.namespace
         lookup = OwnLookup(self.own)
         output = await self.source.render(self.capabilities, lookup if looks_up else None)
-        objects = _objects(output)
-        if lookup.found:
-            objects = await self._compare_with_installation(objects)
+        first = _objects(output)
+        installed = await self._render_installation(lookup)
+        kept = None
+        if lookup.found and installed is not None:
+            kept = await self.lane.run(as_stored, first, installed, self.own.stored, frozenset(self.own.found), namespace)
+
+        if kept is not None:
+            objects = kept
+        elif lookup.found:
+            objects = await self._compare_with_installation(first, installed)
         else:
-            objects = await self.lane.run(find_generated, objects, await self._render(self.capabilities), self.own.namespace)
+            objects = await self.lane.run(find_generated, first, installed or (), namespace)
 
         omitted = await self._omitted_with_crds(objects)
         if looks_up:
             omitted = await self._with_live_values(omitted)
-        return omitted + objects, output[1]
+        objects = omitted + objects
 
-    async def settle(self, objects: Objects, capabilities: Capabilities) -> Objects:
+        if looks_up and self.capabilities is not None and not lookup.was_called and not omitted:
+            return objects, output[1]  # no answer of `lookup` can change this rendering
+        if kept is None or omitted:
+            objects = await self._settle(objects, capabilities)
+        return await self._find_preserved(objects, capabilities), output[1]
+
+    async def _render_installation(self, lookup: OwnLookup) -> Objects | None:
+        """A rendering without `lookup`. None if the chart requires a value that `lookup` has found."""
+        try:
+            return await self._render(self.capabilities)
+        except Invalid:
+            if not lookup.found:
+                raise
+            return None
+
+    async def _settle(self, objects: Objects, capabilities: Capabilities) -> Objects:
         """Render as if the objects were applied. That shows the volatile fields, and gives a checksum its final value."""
         namespace = self.own.namespace
         for _ in range(SETTLING_RUNS if any(item.fields for item in objects) else 0):
@@ -75,7 +101,7 @@ class ChartProbe:
                 break
         return objects
 
-    async def find_preserved(self, objects: Objects, capabilities: Capabilities) -> Objects:
+    async def _find_preserved(self, objects: Objects, capabilities: Capabilities) -> Objects:
         """Add the keys of Secrets as generated fields that follow `lookup` instead of the values."""
         altered = await self.lane.run(altered_secrets, objects)
         if not altered:
@@ -101,12 +127,14 @@ class ChartProbe:
         second = await self._render(capabilities, lookup)
         return await self.lane.run(find_generated, first, second, self.own.namespace)
 
-    async def _compare_with_installation(self, objects: Objects) -> Objects:
+    async def _compare_with_installation(self, objects: Objects, first: Objects | None) -> Objects:
         """Add what `lookup` has hidden: which fields were generated, and the targets that are rendered only while missing."""
         namespace = self.own.namespace
-        try:
-            installed = await self._render_twice(self.capabilities)
-        except Invalid:  # the chart requires a value unless `lookup` finds it
+        installed = None
+        if first is not None:
+            with suppress(Invalid):  # the stored fields stand in, as if the first rendering had failed
+                installed = await self.lane.run(find_generated, first, await self._render(self.capabilities), namespace)
+        if installed is None:
             installed = with_fields_of(objects, self.own.stored, namespace) + self._looked_up_only(objects)
         omitted = tuple(item for item in self._omitted(objects, installed) if not self._serves_installation(item))
         return with_fields_of(objects + await self._with_live_values(omitted), installed, namespace)

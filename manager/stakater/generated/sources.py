@@ -40,6 +40,7 @@ class ChartSource:
     chart: str  # `StoredRendering.chart`
     archive: str = ""  # its digest; empty if no archive is available
     outage: str = ""  # why the repository is unreachable
+    api_groups: frozenset[str] | None = None  # `Archive.api_groups`
 
     @property
     def basis(self) -> Basis:
@@ -54,9 +55,10 @@ async def chart_source(charts: Charts, release: Release, render: RenderChart, va
         render, partial(chart_basis, release, values=values), digest_of([chart.place, chart.name, chart.version])
     )
     try:
-        return replace(source, archive=await charts.digest(release), outage=charts.outage(chart))
+        archive = await charts.archive(release)
     except RepositoryUnreachable as problem:
         return replace(source, outage=problem.message)
+    return replace(source, archive=archive.digest, outage=charts.outage(chart), api_groups=archive.api_groups)
 
 
 def go_basis(job: GoJob, parameters: Any, text: RenderedText) -> Basis:

@@ -8,10 +8,11 @@
 | a rotation | new values, except in `sync.ignoreFields` |
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence, Set
 from dataclasses import replace
 from enum import Enum, auto
 
+from apis.meta import Key, Ref
 from apis.values import value_class
 from policy.ssa.paths import FieldPath
 from policy.stakater.generated.fields import (
@@ -52,6 +53,18 @@ def _returns_to_live_values(stored: Basis, basis: Basis) -> bool:
     """Users were free to change the objects of a frozen instance. A rotation that is withdrawn may have been refused."""
     unfreezes = stored.frozen and not basis.frozen
     return unfreezes or (stored.requests_rotation and not basis.requests_rotation)
+
+
+def can_notice(api_groups: Set[str] | None, stored: StoredRendering, basis: Basis, targets: Iterable[Key]) -> bool:
+    """Whether a chart can see the difference between the stored capabilities and the new ones.
+
+    `api_groups` are those that it can see in `.Capabilities`, or None for all. `lookup` sees the groups of its own objects.
+    """
+    before, after = stored.basis.capabilities, basis.capabilities
+    if api_groups is None or before is None or after is None or before.version != after.version:
+        return True
+    own_groups = {key.group for key in targets} | {Ref.of(item.manifest).key.group for item in stored.objects}
+    return any(kind.group in api_groups or kind.group in own_groups for kind in before.kinds ^ after.kinds)
 
 
 def is_edited(stored: Basis, basis: Basis) -> bool:

@@ -5,7 +5,7 @@ URL and certificate that depends on it.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence, Set
 from dataclasses import replace
 from itertools import islice
 from typing import Any, NamedTuple
@@ -195,6 +195,26 @@ def settled(objects: Objects, rendered_again: Objects, namespace: str) -> Object
         fields = tuple(field._replace(volatile=field.path in changed) for field in item.fields)
         result.append(replace(item, fields=fields, once=other is None and is_secret(item.manifest)))
     return set_values(tuple(result), again)
+
+
+def as_stored(objects: Objects, installed: Objects, stored: Objects, found: Set[Key], namespace: str) -> Objects | None:
+    """The objects with their stored fields, if `lookup` has kept every generated value. None if more renderings must tell.
+
+    `objects` were rendered with a `lookup` that has read the targets in `found`, and `installed` without `lookup`.
+    """
+    if _identities(objects, namespace) != _identities(installed, namespace):
+        return None
+    result = []
+    for item, fresh, other in zip(objects, installed, counterparts(objects, stored, namespace), strict=True):
+        earlier = other or RenderedObject({})
+        if key_of(item.manifest, namespace) in found and item.manifest != earlier.manifest:
+            return None  # `lookup` will find something else after the apply
+        paths = set(islice(differences(decoded(item.manifest), decoded(fresh.manifest)), MAX_FIELDS + 1))
+        fields = tuple(field._replace(volatile=False) for field in earlier.fields if field.path in paths and not field.doubtful)
+        result.append(replace(item, fields=fields))
+        if len(fields) != len(paths) or result[-1].values_in(item.manifest) != result[-1].values_in(earlier.manifest):
+            return None
+    return tuple(result)
 
 
 def changed_paths(item: RenderedObject, values: dict[Path, Any]) -> set[Path]:

@@ -11,14 +11,17 @@ from apis.meta import Manifest, Ref
 from apis.problems import Invalid
 from apis.record import Record
 from policy.kube.capabilities import Capabilities, ServedKind
-from policy.stakater.generated.changes import BasisChange, change_of
+from policy.stakater.generated.changes import BasisChange, can_notice, change_of
 from policy.stakater.generated.existing import looked_up, without_token
 from policy.stakater.generated.fields import (
     MAX_CHARACTERS,
+    GeneratedField,
     Objects,
     RenderedObject,
+    as_stored,
     find_generated,
     keep_values,
+    key_of,
     manifests_of,
     values_from,
 )
@@ -176,3 +179,56 @@ def test_very_long_generated_values_are_refused_before_they_are_compared(lengths
     first, second = ((RenderedObject(config | {"data": {"text": "a" * length}}),) for length in lengths)
     with pytest.raises(Invalid, match="a field of its own"):
         find_generated(first, second, "dev")
+
+
+WITH_NEW = Capabilities("v1.30.0", frozenset({OLD, NEW}))
+THING = manifest("Thing") | {"apiVersion": "new.io/v1"}
+
+
+@pytest.mark.parametrize(
+    ("groups", "capabilities", "rendered", "targets", "expected"),
+    [
+        (set(), WITH_NEW, [secret()], [secret()], False),
+        ({"old.io"}, WITH_NEW, [], [], False),
+        ({"new.io"}, WITH_NEW, [], [], True),
+        (None, WITH_NEW, [], [], True),
+        ({"old.io"}, Capabilities("v1.30.0", frozenset()), [], [], True),
+        (set(), Capabilities("v1.31.0", frozenset({OLD})), [], [], True),
+        (set(), WITH_NEW, [THING], [], True),
+        (set(), WITH_NEW, [], [THING], True),
+    ],
+)
+def test_a_chart_notices_the_version_and_the_groups_that_it_names_or_renders(groups, capabilities, rendered, targets, expected):
+    stored = StoredRendering(BASIS, objects(*rendered))
+    keys = [Ref.of(target).key for target in targets]
+    assert can_notice(groups, stored, replace(BASIS, capabilities=capabilities), keys) is expected
+
+
+def stored_password(**flags: bool) -> Objects:
+    field = GeneratedField(("data", "a"), **{"volatile": False} | flags)
+    return (RenderedObject(secret(a="kept"), fields=(field,)), RenderedObject(pod(PORT="1")))
+
+
+def after_lookup(first: list[Manifest], installed: list[Manifest], stored: Objects) -> Objects | None:
+    return as_stored(objects(*first), objects(*installed), stored, {key_of(secret(), "shop")}, "shop")
+
+
+def test_two_renderings_suffice_if_lookup_has_kept_every_generated_value():
+    result = after_lookup([secret(a="kept"), pod(PORT="2")], [secret(a="fresh"), pod(PORT="2")], stored_password(volatile=True))
+    assert result == (stored_password()[0], RenderedObject(pod(PORT="2")))
+
+
+@pytest.mark.parametrize(
+    ("first", "installed", "flags"),
+    [
+        ([secret(a="other")], [secret(a="fresh")], {}),
+        ([secret(a="kept")], [secret(a="fresh")], {"doubtful": True}),
+        ([secret(a="kept", b="added")], [secret(a="fresh", b="added")], {}),
+        ([secret(a="kept"), pod(PORT="kept")], [secret(a="fresh"), pod(PORT="fresh")], {}),
+        ([secret(a="kept"), secret("new", a="x")], [secret(a="fresh"), secret("new", a="y")], {}),
+        ([], [secret(a="fresh")], {}),
+    ],
+    ids=["replaced", "doubtful", "new-key", "new-quote", "new-object", "rendered-once"],
+)
+def test_any_other_difference_needs_more_renderings(first, installed, flags):
+    assert after_lookup(first, installed, stored_password(**flags)) is None

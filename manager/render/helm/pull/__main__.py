@@ -10,7 +10,7 @@ from typing import Any
 
 from manager.common.confine import confine_self
 from manager.render.helm.pull import registry, repository
-from manager.render.helm.pull.archive import leaves
+from manager.render.helm.pull.archive import inspect
 from manager.render.helm.pull.errors import InvalidChart, PullError
 from manager.render.helm.pull.job import Pulled, PullJob, PullLimits
 from manager.render.helm.pull.web import AddressFilter, Web
@@ -20,7 +20,8 @@ def pull(job: PullJob) -> Pulled:
     """Pull the chart, inspect it, and write it to its file. Raises PullError, and OSError if it cannot be written."""
     web = Web(AddressFilter(job.allowed, job.servers), job.limits)
     archive, mismatch = (registry.pull(web, job), False) if registry.speaks(job.url) else repository.fetch(web, job)
-    found = Pulled(sha256(archive).hexdigest(), len(archive), leaves(archive, job.limits), mismatch)
+    findings = inspect(archive, job.limits)
+    found = Pulled(sha256(archive).hexdigest(), len(archive), findings.remote_schema, mismatch, findings.apis.groups)
     with os.fdopen(os.open(job.into, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
         file.write(archive)
     return found

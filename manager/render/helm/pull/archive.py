@@ -1,4 +1,4 @@
-"""Inspects a chart archive before helm reads it: its unpacked size, and the references in its schemas."""
+"""Inspects a chart archive before helm reads it: its unpacked size, the references in its schemas, and its templates."""
 
 import gzip
 import io
@@ -8,6 +8,7 @@ import zlib
 from posixpath import normpath
 from typing import Any, Final, cast
 
+from manager.render.helm.pull.api_use import MAX_FILE, ApiUse
 from manager.render.helm.pull.errors import InvalidChart
 from manager.render.helm.pull.job import PullLimits
 
@@ -38,15 +39,24 @@ class ArchiveBudget:
             raise InvalidChart(f"the chart has more than {self._limits.entries} files")
 
 
-def leaves(archive: bytes, limits: PullLimits) -> bool:
-    """Return True if a schema of the chart or of a subchart has an external reference. Raises InvalidChart."""
-    return _has_external_reference(archive, ArchiveBudget(limits), 0)
+class Findings:
+    """What a chart and its subcharts contain. `remote_schema` is set if a schema has an external reference."""
+
+    def __init__(self) -> None:
+        self.remote_schema = False
+        self.apis = ApiUse()
 
 
-def _has_external_reference(archive: bytes, budget: ArchiveBudget, depth: int) -> bool:
+def inspect(archive: bytes, limits: PullLimits) -> Findings:
+    """Read the files of a chart and of its subcharts. Raises InvalidChart."""
+    findings = Findings()
+    _inspect(archive, findings, ArchiveBudget(limits), 0)
+    return findings
+
+
+def _inspect(archive: bytes, findings: Findings, budget: ArchiveBudget, depth: int) -> None:
     if depth > DEEPEST:
         raise InvalidChart("the chart's subcharts are nested too deeply")
-    found = False
     try:
         reader = cast(io.BufferedReader, _CountingReader(archive, budget))
         with tarfile.open(fileobj=reader, mode="r|") as files:
@@ -56,15 +66,21 @@ def _has_external_reference(archive: bytes, budget: ArchiveBudget, depth: int) -
                     raise InvalidChart("the chart has a sparse file")  # it expands to more bytes than are counted
                 content = files.extractfile(entry) if entry.isreg() else None
                 if content is None:
+                    if not entry.isdir():
+                        findings.apis.give_up()  # helm reads an entry of an unknown type as a file
                     continue
                 path = normpath(entry.name.replace("\\", "/"))  # helm normalizes names in the same way
-                if path.endswith(SCHEMA):
-                    found |= _refers_outside(content.read())
-                elif "charts/" in path and path.endswith(".tgz"):
-                    found |= _has_external_reference(content.read(), budget, depth + 1)
+                is_schema = path.endswith(SCHEMA)
+                is_subchart = "charts/" in path and path.endswith(".tgz")
+                text = content.read(-1 if is_schema or is_subchart else MAX_FILE + 1)
+                if "templates/" in path:
+                    findings.apis.add(text)
+                if is_schema:
+                    findings.remote_schema |= _refers_outside(text)
+                elif is_subchart:
+                    _inspect(text, findings, budget, depth + 1)
     except (tarfile.TarError, OSError, EOFError, zlib.error, ValueError):
         raise InvalidChart("the response is not a chart archive") from None
-    return found
 
 
 class _CountingReader:

@@ -1,5 +1,6 @@
 """The request, limits and result of a chart pull. The pull process imports this module, so it imports no controller code."""
 
+from collections.abc import Sequence
 from dataclasses import field
 from typing import Final
 
@@ -53,3 +54,4 @@ class Pulled:
     size: int
     remote_schema: bool
     digest_mismatch: bool = False  # the archive differs from the digest in the repository's index
+    api_groups: Sequence[str] | None = None  # `ApiUse.groups`

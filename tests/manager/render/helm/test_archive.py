@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis.strategies import binary
 
-from manager.render.helm.pull.archive import leaves
+from manager.render.helm.pull.archive import inspect
 from manager.render.helm.pull.errors import InvalidChart
 from manager.render.helm.pull.job import PullLimits
 from tests.support.charts import chart
@@ -45,7 +45,7 @@ def schema(text: str | bytes, path: str = "values.schema.json") -> bytes:
     ],
 )
 def test_schema_with_an_external_reference_is_detected(text: str | bytes, expected: bool) -> None:
-    assert leaves(schema(text), LIMITS) is expected
+    assert inspect(schema(text), LIMITS).remote_schema is expected
 
 
 OUTSIDE = '{"$ref": "http://127.0.0.1/"}'
@@ -55,11 +55,11 @@ OUTSIDE = '{"$ref": "http://127.0.0.1/"}'
     "path", ["values.schema.json", "charts/sub/values.schema.json", "./values.schema.json", "a/../values.schema.json"]
 )
 def test_schema_is_found_in_subcharts_and_under_any_spelling_of_its_path(path: str) -> None:
-    assert leaves(schema(OUTSIDE, path), LIMITS)
+    assert inspect(schema(OUTSIDE, path), LIMITS).remote_schema
 
 
 def test_a_schema_is_found_in_a_packed_chart() -> None:
-    assert leaves(chart(files={"charts/sub-1.0.0.tgz": schema(OUTSIDE)}), LIMITS)
+    assert inspect(chart(files={"charts/sub-1.0.0.tgz": schema(OUTSIDE)}), LIMITS).remote_schema
 
 
 def test_nesting_depth_of_charts_is_limited() -> None:
@@ -67,7 +67,7 @@ def test_nesting_depth_of_charts_is_limited() -> None:
     for _ in range(12):
         packed = chart(files={"charts/sub-1.0.0.tgz": packed})
     with pytest.raises(InvalidChart, match="nested too deeply"):
-        leaves(packed, LIMITS)
+        inspect(packed, LIMITS)
 
 
 def test_a_sparse_file_is_refused() -> None:
@@ -78,7 +78,7 @@ def test_a_sparse_file_is_refused() -> None:
     with tarfile.open(fileobj=packed, mode="w", format=tarfile.GNU_FORMAT) as archive:
         archive.addfile(entry)
     with pytest.raises(InvalidChart):
-        leaves(compress(packed.getvalue()), LIMITS)
+        inspect(compress(packed.getvalue()), LIMITS)
 
 
 def test_oversized_tar_header_is_refused() -> None:
@@ -88,13 +88,13 @@ def test_oversized_tar_header_is_refused() -> None:
     with tarfile.open(fileobj=packed, mode="w", format=tarfile.PAX_FORMAT) as archive:
         archive.addfile(entry)
     with pytest.raises(InvalidChart, match="unpacks to more than 1048576 bytes"):
-        leaves(compress(packed.getvalue()), LIMITS)
+        inspect(compress(packed.getvalue()), LIMITS)
 
 
 @given(binary(max_size=2000))
 def test_random_bytes_are_refused_without_a_crash(text: bytes) -> None:
     for packed in (text, compress(text), chart()[:20] + text):
         try:
-            leaves(packed, LIMITS)
+            inspect(packed, LIMITS)
         except InvalidChart:
             continue

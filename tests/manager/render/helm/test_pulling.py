@@ -226,9 +226,9 @@ async def test_the_last_archive_of_a_range_is_used_only_with_the_same_credential
     repository.add(chart())
     charts = start(latest=0.0)
     release = hello(version="~1.0")
-    digest = await charts.digest(release)
+    digest = (await charts.archive(release)).digest
     repository.special["/index.yaml"] = lambda _: Answer(429)
-    assert await charts.digest(release) == digest
+    assert (await charts.archive(release)).digest == digest
     assert "returned 429" in charts.outage(release.chart)
     await refused(charts, hello(version="~1.0", username="other", password="other").chart)
 
