@@ -12,12 +12,13 @@ def may_start(running: int, free: int) -> bool:
     return running < SHARE * free
 
 
-def may_exceed_pool(running: int, *, has_slow: bool, was_quick: bool) -> bool:
-    """Whether a tenant with `running` requests may use the slot of a slow one, provided that the server itself is quick.
+def may_exceed_pool(recent: int, *, has_slow: bool, was_quick: bool) -> bool:
+    """Whether a tenant may use the slot of a slow one, provided that the server itself is quick.
 
-    Its first request shows whether its others would hang too. `was_quick` says that its last response took little time.
+    One request shows whether its others would hang too. `recent` counts its running requests that are not slow yet, and
+    `was_quick` says that its last response took little time.
     """
-    return running == 0 or (was_quick and not has_slow)
+    return not has_slow and (recent == 0 or was_quick)
 
 
 def tenant_of(parent: Parent, world: Tenancy) -> str:

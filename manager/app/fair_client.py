@@ -26,7 +26,7 @@ class FairClient(Client):
         if is_reserved():
             return await super().request(method, path, **options)
 
-        flow = Flow(turn.tenant, _kind_of(method, path))
+        flow = Flow(turn.tenant, _kind_of(method, path), "" if turn.tenant else _namespace_of(path))
         slot = self._admitted.try_acquire(flow)
         if slot is None:
             try:
@@ -60,6 +60,10 @@ class FairClient(Client):
 def _kind_of(method: str, path: str) -> str:
     """A parent must be able to record and report its state while the writes of its targets hang."""
     return "state" if path.endswith("/status") or "/targetrecords" in path else method
+
+
+def _namespace_of(path: str) -> str:
+    return path.partition("/namespaces/")[2].partition("/")[0]
 
 
 def _was_served(response: Response) -> bool:

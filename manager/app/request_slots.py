@@ -17,6 +17,12 @@ class Flow(NamedTuple):
 
     tenant: str
     kind: str
+    namespace: str = ""  # only for the platform, which writes to the namespaces of all tenants
+
+    @property
+    def share(self) -> "Flow":
+        """The flows that differ only in their namespace have one share of the slots."""
+        return Flow(self.tenant, self.kind)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -40,9 +46,9 @@ class RequestSlots:
         self._slow_after = slow_after
         self._probe = probe
         self._taken: dict[RequestSlot, None] = {}  # the oldest first
-        self._running = Counter[Flow]()
+        self._running = Counter[Flow]()  # by share
         self._waiting: dict[Flow, deque[asyncio.Future[RequestSlot]]] = {}
-        self._quick: set[Flow] = set()  # those whose last response was quick, since the oldest request became slow
+        self._quick: set[Flow] = set()  # the shares whose last response was quick, since the oldest request became slow
         self._quick_until = -inf  # until then, the server counts as quick
         self._watcher: asyncio.Task[None] | None = None
 
@@ -67,17 +73,18 @@ class RequestSlots:
     def release(self, slot: RequestSlot, *, was_served: bool) -> None:
         """Return a slot. A request was not served if it has failed, or if the server has refused it for its load."""
         del self._taken[slot]
-        self._running[slot.flow] -= 1
-        if not self._running[slot.flow]:
-            del self._running[slot.flow]
+        share = slot.flow.share
+        self._running[share] -= 1
+        if not self._running[share]:
+            del self._running[share]
 
         if not self._taken or not self._is_slow(next(iter(self._taken))):
             self._quick.clear()
         elif was_served and not self._is_slow(slot):
-            self._quick.add(slot.flow)
+            self._quick.add(share)
             self._quick_until = monotonic() + self._slow_after
         else:
-            self._quick.discard(slot.flow)
+            self._quick.discard(share)
         self._serve()
 
     async def close(self) -> None:
@@ -90,7 +97,7 @@ class RequestSlots:
     def _take(self, flow: Flow) -> RequestSlot:
         slot = RequestSlot(flow, monotonic())
         self._taken[slot] = None
-        self._running[flow] += 1
+        self._running[flow.share] += 1
         return slot
 
     def _is_slow(self, slot: RequestSlot) -> bool:
@@ -98,7 +105,7 @@ class RequestSlots:
 
     def _serve(self) -> None:
         while flows := self._eligible():
-            flow = min(flows, key=self._running.__getitem__)
+            flow = min(flows, key=lambda each: self._running[each.share])
             waiters = self._waiting.pop(flow)
             granted = waiters.popleft()
             if waiters:
@@ -117,10 +124,11 @@ class RequestSlots:
         if len(self._taken) >= self._count + min(len(slow), self._spare):
             return []
         slow_flows = set(slow)
+        recent = self._running - Counter(flow.share for flow in slow)
         return [
             flow
             for flow in self._waiting
-            if may_exceed_pool(self._running[flow], has_slow=flow in slow_flows, was_quick=flow in self._quick)
+            if may_exceed_pool(recent[flow.share], has_slow=flow in slow_flows, was_quick=flow.share in self._quick)
         ]
 
     async def _watch(self) -> None:

@@ -75,7 +75,7 @@ def test_every_old_attribute_is_a_property_of_its_class() -> None:
         ("import manager.desk", "manager.desk is deprecated: use manager.reconcile.context"),
         ("from policy import decide", "policy.decide is deprecated: use policy.plan.decide"),
         ("from manager.cli import main; main.commands", "manager.cli.main is deprecated: use manager.cli.commands.main"),
-        ("from manager.install import install; install.__code__", "use manager.install.installer.install"),
+        ("from manager.install import install; install.__code__", "use manager.client.install.installer.install"),
         ("from manager.stakater.pulling.job import Job", "use manager.render.helm.pull.job.PullJob"),
         ("from manager.tenure import *; Tenure, WHOLE", "use manager.reconcile.state.ParentState"),
     ],

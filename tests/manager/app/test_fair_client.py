@@ -35,7 +35,7 @@ class Cluster:
     async def _serve(self, reader, writer):
         while True:
             method, path, _ = (await read_request(reader)).decode().split(" ", 2)
-            tenant = path.split("/")[1]
+            tenant = path.split("/")[1] or path.split("/")[3]  # the platform's request names a namespace
             self.open[tenant] += 1
             self._heard.set()
             response = await self._respond(method, tenant)
@@ -111,6 +111,16 @@ async def test_tenants_with_a_slow_webhook_stop_no_other_and_get_one_connection_
             await asyncio.gather(*cluster.send("other", 100))
         assert [cluster.open[f"hanging{at}"] for at in range(tenants)] == [CONNECTIONS] + [1] * (tenants - 1)
         assert cluster.server.connections <= 2 * CONNECTIONS + tenants
+
+
+@pytest.mark.parametrize("namespaces", [1, 3])
+async def test_the_platform_serves_other_namespaces_while_its_writes_to_a_tenant_hang(namespaces):
+    async with cluster_that(hang_for_webhooks) as cluster:
+        for at in range(namespaces):
+            cluster.send("", 2 * CONNECTIONS, suffix=f"/namespaces/hanging{at}")
+        await cluster.until(lambda: cluster.open.total() >= CONNECTIONS)
+        await asyncio.gather(*cluster.send("", 100, suffix="/namespaces/other"))
+        assert sum(cluster.open[f"hanging{at}"] for at in range(namespaces)) < CONNECTIONS + namespaces
 
 
 @pytest.mark.parametrize(("method", "suffix"), [("GET", ""), ("PATCH", "/status"), ("PATCH", "/targetrecords/a")])
