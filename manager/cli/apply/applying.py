@@ -11,6 +11,7 @@ from manager.cli.apply.inputs import in_namespaces, opened, read_files, repeatab
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import exit_code, forecast_lines, grant_lines, object_lines, say_next_step, show, show_outcome, warn
 from manager.cli.apply.question import ask
+from manager.cli.apply.signals import aborting_on_signals
 from manager.cli.common import Progress, say
 from manager.client.apply.change import ChangeSet, check_change, only_widens, plan_change, write_change
 from manager.client.apply.following import reconcile
@@ -68,10 +69,13 @@ async def apply_objects(
         return 1
 
     await check_change(session, change, replans=not options.yes)
-    try:
-        return await _write(session, found, options, change, review, is_second=accepted is not None)
-    finally:
-        if finish is not None:
+    writing = _write(session, found, options, change, review, is_second=accepted is not None)
+    if finish is None:
+        return await writing
+    with aborting_on_signals():
+        try:
+            return await writing
+        finally:
             await finish()
 
 

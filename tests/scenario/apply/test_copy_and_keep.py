@@ -1,5 +1,8 @@
 """The options of `copy`, `delete --keep`, and the output for a namespace admin."""
 
+import signal
+import subprocess
+import sys
 from base64 import b64encode
 from unittest.mock import patch
 
@@ -13,6 +16,7 @@ from tests.scenario.apply.user import User, generated, parent_of
 from tests.support.api import eventually, ref
 from tests.support.rbac import in_force
 from tests.support.stage import RBAC, VERSION, config_map
+from tests.support.timeouts import scaled
 from tests.support.user_plans import CLAIM, kubeconfig_of
 
 pytestmark = pytest.mark.e2e
@@ -110,6 +114,22 @@ def test_a_takeover_ends_although_a_colleague_has_edited_the_parent(stage, admin
     assert "The takeover has ended" in output
     [group] = stage.read(parent)["spec"]["resources"]
     assert (group["policy"]["creation"], group["namespaceNames"]["exclude"]) == ("Owner", ["other"])
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP], ids=lambda number: number.name)
+def test_a_signal_ends_the_takeover(stage, admin, number):
+    name, shop = stage.name("tls"), stage.namespace("shop")
+    stage.create(secret(name, stage.home, crt="1"))
+    parent = ref(VERSION, "GlobalTenantResource", name)
+    words = f"copy secret/{name} -n {stage.home} --to {shop} --name {name} --take-over --yes --kubeconfig {admin.kubeconfig}"
+    command = ["env", f"--default-signal={number.name}", sys.executable, "-m", "manager.cli", *words.split()]
+    with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as process:
+        stage.made.append(eventually(lambda: stage.api.get(parent).expect(200).body, timeout=60))
+        process.send_signal(number)
+        assert "The takeover has ended" in process.communicate(timeout=scaled(60))[1]
+    assert process.returncode == 1
+    assert "TakeOver" not in str(stage.read(parent)["spec"])
 
 
 def test_an_exclusion_deletes_a_copy_and_lasts(stage, admin):
