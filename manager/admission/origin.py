@@ -5,7 +5,7 @@ removes it before it adds that label. An annotation that names another object, a
 
 The policy also guards the metadata by which the controller revokes the target of a deleted permit (`policy/ssa/permit_marks.py`).
 A user may remove that metadata, but neither add nor change it. The same applies to a system component, which copies the metadata
-of a user's pod template or volume claim template.
+of a user's pod template or volume claim template. If the permit has recorded earlier values, a user may not remove it either.
 """
 
 from apis.meta import (
@@ -79,6 +79,11 @@ def origin() -> AdmissionPolicy:
                 f".map(k, k.substring({len(PARENT_PREFIX)})).filter(uid, '{ORIGIN_PREFIX}' + uid != variables.own"
                 f" && {_is_permit('object', 'variables.new')} && !({_PERMIT_KEPT}))"
             ),
+            "records": (
+                f"variables.old.filter(k, k.startsWith('{OVERRIDDEN_PREFIX}')).map(k, k.substring({len(OVERRIDDEN_PREFIX)}))"
+                f".filter(uid, {_is_permit('oldObject', 'variables.old')}"
+                f" && !({labelled('object', MANAGED)} && {_PERMIT_KEPT}))"
+            ),
         },
         validations=(
             Validation(
@@ -87,6 +92,15 @@ def origin() -> AdmissionPolicy:
                 explain=(
                     "request.kind.kind + ' ' + object.metadata.?name.orValue('') + ': only Copyhold sets the annotation '"
                     f" + variables.added[0] + ': remove it{RESTORE_REMEDY}'"
+                ),
+            ),
+            Validation(
+                expression=f"variables.records.size() == 0 || {MAY_WRITE_RECORDS}",
+                message="the labels and annotations of a permit stay until its end",
+                explain=(
+                    "request.kind.kind + ' ' + object.metadata.?name.orValue('') + ': a permit needs its metadata to put back'"
+                    f" + ' the earlier values: keep the label {MANAGED}, and the labels and annotations that end in /'"
+                    " + variables.records[0] + ', or end the permit first'"
                 ),
             ),
             Validation(

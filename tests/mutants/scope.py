@@ -19,6 +19,7 @@ SCOPE = {
     "policy.plan.decide": "decide _look_up _wait _awaits_own_finalizer",
     "policy.plan.rules": "forget delete release _wait_or_orphan after_delete",
     "policy.plan.ownership.relation": "*",
+    "policy.permits.revocation.emptying": "*",
     "policy.permits.plan_hooks": "*",
     "policy.stakater.plan_hooks": "*.former_owners _amend_unwanted _has_lost_ownership _is_taken_over is_installed_by_another",
     "policy.library_hooks": "*.former_owners _is_earlier_child",

@@ -4,7 +4,7 @@
 | --- | --- |
 | the ServiceAccount lacks permissions | a parent's ServiceAccount releases the target, or the controller removes it |
 | another permit of the same template continues a target | the permit releases its fields, and the last permit deletes it |
-| a finalizer blocks the deletion of a role or binding | the role or binding is emptied, so that it grants nothing |
+| a finalizer blocks the deletion of a role, binding or NetworkPolicy | it is emptied, so that it grants nothing |
 | the API server does not respond | the removal is retried, and the permit is overdue until then |
 """
 
@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from apis.kind import Parent
-from apis.meta import RBAC, Key, Manifest
+from apis.meta import Key
 from apis.problems import Forbidden, Gone, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
@@ -28,6 +28,7 @@ from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planning.planner import owner_of
 from manager.reconcile.pruning.prune import prune_all
 from manager.reconcile.state import WHOLE, ParentState
+from policy.permits.revocation.emptying import can_be_emptied, emptying_patch
 from policy.permits.revocation.substitutes import can_substitute, may_have_substitute, may_release_as_parent
 from policy.plan.decide import Owner, decide
 from policy.ssa.ownership import observe
@@ -35,7 +36,6 @@ from policy.ssa.ownership import observe
 RECHECK_DELAY = 2.0
 """Seconds until a terminating target is checked again, unless a watch event arrives earlier."""
 
-_CONTENT = {"Role": "rules", "ClusterRole": "rules", "RoleBinding": "subjects", "ClusterRoleBinding": "subjects"}
 _BLOCKED_REASONS = frozenset(
     {Reason.FORBIDDEN, Reason.REFUSED, Reason.UNRESOLVED, Reason.ACCOUNT_MISSING, Reason.ACCOUNT_REFUSED}
 )
@@ -145,32 +145,16 @@ async def _empty_terminating(ctx: ReconcileContext, state: ParentState, record: 
 
 
 async def empty(cluster: Cluster, record: Record, owner: Owner) -> None:
-    """Remove the rules of a terminating role or the subjects of a binding, so that it grants nothing."""
+    """Change a terminating role, binding or NetworkPolicy so that it has no effect."""
     key, actor = record.key, actor_for(owner)
-    field = _CONTENT.get(key.kind) if key.group == RBAC else None
-    if field is None:
+    if not can_be_emptied(key):
         return
     try:
         found = await cluster.get(resource_of(record), key.namespace, key.name, actor=actor)
-        if found is not None and found["metadata"]["uid"] == record.uid and not _is_empty(found, field):
-            patch = _emptying_patch(found, field)
+        if found is not None and found["metadata"]["uid"] == record.uid and (patch := emptying_patch(key, found)):
             await cluster.json_patch(resource_of(record), key.namespace, key.name, patch, actor=actor, proof=proof_for(owner))
     except Forbidden as problem:
         raise Forbidden(f"{problem}: remove the object's finalizers") from problem
-
-
-def _emptying_patch(found: Manifest, field: str) -> list[Manifest]:
-    operations = [
-        {"op": "test", "path": "/metadata/resourceVersion", "value": found["metadata"]["resourceVersion"]},
-        {"op": "add", "path": f"/{field}", "value": []},
-    ]
-    if "aggregationRule" in found:
-        operations.append({"op": "remove", "path": "/aggregationRule"})
-    return operations
-
-
-def _is_empty(found: Manifest, field: str) -> bool:
-    return not found.get(field) and "aggregationRule" not in found
 
 
 def describe_remaining(records: dict[Key, Record]) -> str:

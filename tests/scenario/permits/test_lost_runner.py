@@ -4,6 +4,7 @@ import pytest
 
 from apis.intent import Identity
 from apis.meta import Ref
+from policy.permits.revocation.emptying import NO_POD
 from policy.rbac.generated import FINALIZER
 from tests.scenario.apply.user import User, generated
 from tests.scenario.permits.actions import expire, given, pass_time, said
@@ -190,6 +191,43 @@ def test_the_controller_deletes_the_network_policy_that_opens_a_port(permits):
     weak = HandWritten(permits, group(opening))
     weak.is_ended_by(manager, given(permits, weak.template))
     permits.stage.api.get(opening).expect(404)
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("has_runner", [True, False])
+def test_a_network_policy_that_a_finalizer_keeps_selects_no_pod(permits, has_runner):
+    stage = permits.stage
+    stage.manager(permits=True)
+    opening = ref("networking.k8s.io/v1", "NetworkPolicy", "open", permits.home) | {"spec": {"podSelector": {}, "ingress": [{}]}}
+    weak = HandWritten(permits, group(opening))
+    permit = given(permits, weak.template)
+    stage.api.merge_patch(opening, {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
+    if not has_runner:
+        weak.prune()
+    permits.patch(permit, phase="Expired").expect(200)
+    stage.becomes(opening, lambda live: live["spec"]["podSelector"] == NO_POD)
+    stage.api.merge_patch(opening, {"metadata": {"finalizers": None}}).expect(200)
+    permit_ends(permits, permit)
+
+
+@pytest.mark.essential
+def test_a_tenant_cannot_remove_the_earlier_values_from_an_unprotected_target(permits):
+    stage, target = permits.stage, quota(permits.home, **HELM)
+    stage.api.apply(target, manager="helm").expect(201)
+    manager = stage.manager(permits=True)
+    weak = HandWritten(permits, group(quota(**RAISED), policy=FORCED | {"protect": False}))
+    permit = given(permits, weak.template)
+    account = stage.service_account("tenant")
+    stage.grant(account, [{"apiGroups": [""], "resources": ["resourcequotas"], "verbs": ["get", "patch"]}], permits.home)
+    tenant, metadata = stage.api.as_user(account.user), stage.read(target)["metadata"]
+
+    removals = [{place: {key: None}} for place in ("labels", "annotations") for key in metadata[place]]
+    for removal in (*removals, {"labels": None}, {"labels": None, "annotations": None}):
+        assert "end the permit first" in tenant.merge_patch(target, {"metadata": removal}).expect(403, 422).message
+    tenant.merge_patch(target, {"metadata": {"labels": {"team": "shop"}}}).expect(200)
+    weak.is_ended_by(manager, permit)
+    assert limits(permits) == HELM
+    tenant.merge_patch(target, {"metadata": {"labels": None}}).expect(200)
 
 
 class Folder:

@@ -1,0 +1,38 @@
+"""Ends the effect of a deleted target that a finalizer keeps."""
+
+from apis.meta import GROUP, RBAC, Key, Manifest
+
+_NETWORK_POLICY = ("networking.k8s.io", "NetworkPolicy")
+_CONTENT = {
+    (RBAC, "Role"): "rules",
+    (RBAC, "ClusterRole"): "rules",
+    (RBAC, "RoleBinding"): "subjects",
+    (RBAC, "ClusterRoleBinding"): "subjects",
+}
+
+NO_POD = {"matchExpressions": [{"key": f"{GROUP}/revoked", "operator": operator} for operator in ("Exists", "DoesNotExist")]}
+"""A selector that no Pod can match. A NetworkPolicy without rules would still isolate its Pods."""
+
+
+def can_be_emptied(key: Key) -> bool:
+    """Whether `emptying_patch` knows the kind."""
+    return key[:2] in _CONTENT or key[:2] == _NETWORK_POLICY
+
+
+def emptying_patch(key: Key, found: Manifest) -> list[Manifest]:
+    """The JSON patch for this version of the object. It is empty if the object has no effect any more."""
+    operations = _network_policy(found) if key[:2] == _NETWORK_POLICY else _role_or_binding(found, _CONTENT[key[:2]])
+    pinned = {"op": "test", "path": "/metadata/resourceVersion", "value": found["metadata"]["resourceVersion"]}
+    return [pinned, *operations] if operations else []
+
+
+def _network_policy(found: Manifest) -> list[Manifest]:
+    is_empty = found["spec"].get("podSelector") == NO_POD
+    return [] if is_empty else [{"op": "add", "path": "/spec/podSelector", "value": NO_POD}]
+
+
+def _role_or_binding(found: Manifest, field: str) -> list[Manifest]:
+    emptying: Manifest = {"op": "add", "path": f"/{field}", "value": []}
+    if "aggregationRule" in found:
+        return [emptying, {"op": "remove", "path": "/aggregationRule"}]
+    return [emptying] if found.get(field) else []
