@@ -163,8 +163,8 @@ def _wait_or_orphan(item: Item, owner: Owner) -> Decision | None:
 def after_delete(item: Item, owner: Owner) -> Decision:
     """The decision for a target that was deleted and still exists. A v2 instance does not wait for other finalizers."""
     others = [name for name in (item.live.finalizers if item.live else ()) if name != owner.finalizer]
-    done = owner.traits.finalizes_targets and others and item.desired is None
-    return Decision(item, Verb.SKIP, Reason.DELETING if done else Reason.TERMINATING, being_deleted(others))
+    may_drop_record = owner.traits.finalizes_targets and others and item.desired is None
+    return Decision(item, Verb.SKIP, Reason.DELETING if may_drop_record else Reason.TERMINATING, being_deleted(others))
 
 
 def _desired(item: Item) -> Desired:

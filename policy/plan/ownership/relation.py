@@ -22,7 +22,7 @@ class Relation(Enum):
     RECLAIMED = auto()
     """This parent has orphaned the object, which is unchanged since, or was interrupted while it took the object over."""
     JOINABLE = auto()
-    """A parent of a related kind has created the object."""
+    """A parent of the same `Kind.sharing_group` has created the object. TenantResource and GlobalTenantResource share one."""
     OFFERED = auto()
     """The parent that has created the object no longer wants it, and waits for this one."""
     OFFERED_BY_LOCAL = auto()
