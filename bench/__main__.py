@@ -2,8 +2,10 @@
 
 import argparse
 import asyncio
+import shutil
 import sys
 from functools import partial
+from pathlib import Path
 
 import uvloop
 
@@ -28,7 +30,11 @@ def main() -> int:
     parser.add_argument("--against", nargs="+", default=(), metavar="COMMIT", help="commits that alternate with the working tree")
     parser.add_argument("--rounds", type=int, help="measurements of each version; 3 with --against, otherwise 1")
     parser.add_argument("--slice", type=float, default=0.5, help="seconds for which one version runs before the next one does")
-    parser.add_argument("--size", type=int, default=1000, help="namespaces of the wide parent; half as many small parents")
+    parser.add_argument("--size", type=int, default=1000, help="namespaces of the wide parent and of cluster-day")
+    parser.add_argument("--parents", type=int, default=30, help="parents of cluster-day")
+    parser.add_argument("--instances", type=int, default=100, help="instances of a chart in cluster-day")
+    parser.add_argument("--short-lived", type=int, default=100, help="namespaces that cluster-day creates and deletes")
+    parser.add_argument("--replicator", type=_program, metavar="FILE", help="the binary of kubernetes-replicator, as a peer")
     parser.add_argument("--namespaces", type=int, default=2000, help="namespaces of the largest parent")
     parser.add_argument("--targets", type=int, default=10, help="targets per namespace of the wide and the small parents")
     parser.add_argument("--idle", type=float, default=60.0, help="duration of the idle measurement, in seconds")
@@ -49,9 +55,18 @@ def main() -> int:
     arguments = parser.parse_args()
     if arguments.size < 20 or arguments.targets < 1 or (arguments.rounds is not None and arguments.rounds < 1):
         parser.error("--size must be at least 20, and --targets and --rounds at least 1")
+    if arguments.parents < 2 or arguments.short_lived < 1 or arguments.instances < 0:
+        parser.error("--parents must be at least 2, --short-lived at least 1, and --instances at least 0")
     if not 0.05 <= arguments.slice <= 2:
         parser.error("--slice must be between 0.05 and 2 seconds. A controller that is stopped for longer can lose its Leases.")
     return _run(arguments)
+
+
+def _program(text: str) -> Path:
+    path = Path(text).resolve()
+    if not shutil.which(path):
+        raise argparse.ArgumentTypeError(f"{path} is not an executable file")
+    return path
 
 
 def _run(arguments: argparse.Namespace) -> int:

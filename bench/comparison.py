@@ -8,7 +8,8 @@ from dataclasses import replace
 from functools import partial
 from time import perf_counter
 
-from bench import fanout, peer, scale, second_day
+from bench import cluster_day, fanout, peer, replicator, scale, second_day
+from bench.large_cluster import LargeCluster
 from bench.report import Samples, number, rotated, table
 from bench.run import Note, prepared
 from bench.shapes import Shape
@@ -21,13 +22,15 @@ PARTS = {
     "peer": "wide, and the same ConfigMaps with Flux's ssa package and in a cluster without admission policies",
     "day2": "wide, then a spec edit, a resync and the deletion",
     "secret": "a rotated Secret",
-    "small": "the fan-out of small parents",
+    "small": "the fan-out of half as many small parents as --size",
     "events": "CPU for an event at two sizes of the wide parent, also during a rollout",
     "small-events": "the same for small parents",
     "protect": "both fan-outs with protect: true",
     "rollout": "the fan-out and the events with policy.wait and spec.rollout",
     "stall": "the longest stall of the event loop",
     "largest": "the largest parent",
+    "cluster-day": "a day in a large cluster, with new and deleted namespaces, a rotated Secret and a restart",
+    "replicator": "one Secret in half as many namespaces as --size, beside the binary of --replicator",
 }
 
 FAN_OUT = {"wide", "peer", "day2"}
@@ -54,11 +57,11 @@ async def compare(arguments: argparse.Namespace) -> None:
                     await together(measurements, arguments.slice)
                     _progress(f"that took {perf_counter() - started:.0f} s")
         finally:
+            names = [*(version.name for version in versions), BARE, UNGUARDED, *peer.CALLS, replicator.COLUMN]
             for title, figures in samples.items():
-                print(
-                    f"\n{table(title, figures, [*(version.name for version in versions), BARE, UNGUARDED, *peer.CALLS])}",
-                    flush=True,
-                )
+                print(f"\n{table(title, figures, names)}", flush=True)
+            if arguments.replicator and "replicator" in arguments.only:
+                print(f"\n{replicator.LIMIT}", flush=True)
 
 
 def _parts(
@@ -84,6 +87,11 @@ def _parts(
         peers += [column(UNGUARDED, partial(fanout.measure_unguarded, wide))] if "peer" in only else []
         yield "wide parent", [*each(partial(_wide, wide, only)), column(BARE, partial(_bare, wide, only)), *peers]
     with_rollouts = [version for version in versions if version.has_rollouts]
+    day = LargeCluster(size, arguments.parents, arguments.instances, arguments.short_lived)
+    half = Shape(True, 1, size // 2, targets=1, protect=True)
+    copiers = [*each(partial(replicator.measure, half)), column(BARE, partial(replicator.measure_bare, half))]
+    if arguments.replicator:
+        copiers.append(column(replicator.COLUMN, partial(replicator.measure_peer, half, arguments.replicator)))
     further = [
         ("small", fan_outs(small)),
         ("events", each(partial(scale.growth, wide))),
@@ -94,6 +102,8 @@ def _parts(
         ("rollout", each(partial(scale.growth, waves), with_rollouts)),
         ("stall", each(partial(scale.stall, Shape(False, size, 3 * size, targets=1)))),
         ("largest", each(partial(scale.largest, largest, arguments.idle)) if arguments.large else []),
+        ("cluster-day", [*each(partial(cluster_day.measure, day)), column(BARE, partial(cluster_day.measure_bare, day))]),
+        ("replicator", copiers),
     ]
     yield from ((part, columns) for part, columns in further if part in only)
 

@@ -4,6 +4,7 @@ import asyncio
 import os
 import shutil
 import subprocess
+import urllib.request
 from collections import Counter
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
@@ -31,10 +32,16 @@ class Cost:
     requests: Counter[tuple[str, str]] = field(default_factory=Counter)
     totals: Counter[str] = field(default_factory=Counter)  # reads and writes, without those of the benchmark
     transferred: tuple[int, int] | None = None
+    stored: float = 0.0  # the bytes that all clients have put into etcd
 
-    def cpu_each(self, count: int) -> dict[str, float]:
+    def cpu_each(self, count: int, unit: str = "target") -> dict[str, float]:
         """The CPU time per target, for `count` targets."""
-        return {f"CPU of {name}, ms per target": 1000 * seconds / count for name, seconds in self.cpu.items()}
+        return {f"CPU of {name}, ms per {unit}": 1000 * seconds / count for name, seconds in self.cpu.items()}
+
+    def per(self, unit: str, count: int) -> dict[str, float]:
+        """The CPU time, the bytes for etcd and the requests of all clients, for each of `count` units."""
+        figures = {f"kB for etcd per {unit}": self.stored / 1000 / count, f"requests per {unit}": self.requests.total() / count}
+        return self.cpu_each(count, unit) | figures
 
     def each(self, count: int) -> dict[str, float]:
         """All figures per target, for `count` targets."""
@@ -79,7 +86,7 @@ class Meter:
         requests, own = await self._requests(), self.stand.client.sent.copy()
         await self._get("/debug/pprof/heap", "gc=1")  # each measurement starts just after a garbage collection
         await self.idle(client)
-        cost, sockets = Cost(), self._sockets(client)
+        cost, sockets, stored = Cost(), self._sockets(client), await asyncio.to_thread(self._stored)
         cpu, started = self.cpu(client), self._lane.now()
         yield cost
         cost.seconds = self._lane.now() - started
@@ -87,6 +94,7 @@ class Meter:
         cost.cpu = {name: seconds - cpu[name] for name, seconds in self.cpu(client).items()}
         if sockets is not None:
             cost.transferred = counters.transferred(sockets, self._sockets(client) or {})
+        cost.stored = await asyncio.to_thread(self._stored) - stored
         cost.requests = await self._requests() - requests
         for (kind, _), count in cost.requests.items():
             cost.totals[kind] += count
@@ -101,6 +109,12 @@ class Meter:
 
     async def _requests(self) -> Counter[tuple[str, str]]:
         return counters.requests((await self._get("/metrics")).decode())
+
+    def _stored(self) -> float:
+        """The bytes of all puts so far. It blocks while etcd is stopped."""
+        with urllib.request.urlopen(f"{self._server.etcd_url}/metrics", timeout=60) as answer:
+            ((_, size),) = counters.series(answer.read().decode(), "etcd_debugging_mvcc_total_put_size_in_bytes")
+        return size
 
     async def _get(self, path: str, query: str = "") -> bytes:
         response = await self.stand.client.request("GET", path, query=query)

@@ -1,6 +1,7 @@
 """The order of the rounds, and the table of their figures."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from math import ceil
 from statistics import median
 from typing import TypeVar
 
@@ -25,6 +26,11 @@ def number(value: float) -> str:
     if abs(value) >= 100 or value == round(value):
         return f"{value:,.0f}"
     return f"{value:.{1 if abs(value) >= 10 else 2 if abs(value) >= 1 else 3}f}"
+
+
+def percentile(values: Sequence[float], percent: int) -> float:
+    """The lowest value that this share of the values does not exceed."""
+    return sorted(values)[ceil(len(values) * percent / 100) - 1]
 
 
 def spread(values: Sequence[float]) -> str:

@@ -33,9 +33,9 @@ class Run:
         self.meter = Meter(server, self.stand, lane)
 
     @asynccontextmanager
-    async def controller(self) -> AsyncIterator[Process]:
+    async def controller(self, *options: str) -> AsyncIterator[Process]:
         """Run a controller, and wait until it is idle. The admission policies that it installs remain after it ends."""
-        async with self.stand.manager() as process:
+        async with self.stand.manager(*options) as process:
             await self.meter.idle(process, 1)
             yield process
 

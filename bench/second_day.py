@@ -5,13 +5,14 @@ Each measurement has a counterpart for the bare loop, with the same sequence of 
 
 import asyncio
 import base64
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from statistics import median
 from time import perf_counter
 
 import orjson
 
 from apis.meta import Manifest
+from bench.arrivals import watching
 from bench.baseline import BareLoop, rendered
 from bench.meter import Cost
 from bench.run import RATE, Note, Run, requests
@@ -63,12 +64,10 @@ async def bare_config_maps(run: Run, loop: BareLoop, note: Note) -> None:
 
 async def secret(run: Run, note: Note) -> None:
     """Measure the rotation of a pull Secret that a parent with the default policy copies into each namespace."""
-    source = {"apiVersion": "v1", "kind": "Secret", "namespace": RUNNER.namespace, "name": "registry"}
-    spec = {"serviceAccount": {"name": RUNNER.name, "namespace": RUNNER.namespace}, "resources": [{"namespacedItems": [source]}]}
-    await run.stand.apply(_pull_secret("registry", RUNNER.namespace, "x"))
+    await run.stand.apply(pull_secret("registry", RUNNER.namespace, "x"))
     async with run.controller() as process:
-        await run.fan_out([manifest_of(API, "GlobalTenantResource", "registry") | {"spec": spec}])
-        figures = await _changes(run, process, SECRETS, "registry", lambda text: _pull_secret("registry", RUNNER.namespace, text))
+        await run.fan_out([secret_parent()])
+        figures = await _changes(run, process, SECRETS, "registry", lambda text: pull_secret("registry", RUNNER.namespace, text))
     note(_rotation(run.shape), figures)
 
 
@@ -76,14 +75,37 @@ async def bare_secret(run: Run, note: Note) -> None:
     """Measure updates of the same protected Secrets."""
 
     def copies(text: str) -> list[Manifest]:
-        return [_pull_secret("baseline", name, text) for name in run.shape.names]
+        return [pull_secret("baseline", name, text) for name in run.shape.names]
 
     loop = BareLoop(run.stand, SECRETS, protect=True)
     await loop.applying(copies("x"))()
     note(_rotation(run.shape), await _bare_updates(run, loop, copies))
 
 
-def _pull_secret(name: str, namespace: str, text: str) -> Manifest:
+async def until_copied(
+    run: Run, process: Process | None, cause: Callable[[], Awaitable[object]], event_type: str
+) -> dict[str, float]:
+    """The figures from `cause` until the pull Secret has had an event of this type in each namespace."""
+    copies = [manifest_of("v1", "Secret", "registry", name) for name in run.shape.names]
+    async with watching(run.stand, [SECRETS], event_type) as arrivals, run.meter.measuring(process) as cost:
+        await arrivals.after(cause, copies)
+    return {"until the last copy, s": cost.seconds} | cost.per("copy", len(copies)) | requests(cost)
+
+
+def copying(source: Manifest) -> Manifest:
+    """A group that copies this object."""
+    return {"namespacedItems": [{"apiVersion": source["apiVersion"], "kind": source["kind"], **source["metadata"]}]}
+
+
+def secret_parent() -> Manifest:
+    """A parent that copies the pull Secret into each namespace."""
+    group = copying(manifest_of("v1", "Secret", "registry", RUNNER.namespace))
+    spec = {"serviceAccount": {"name": RUNNER.name, "namespace": RUNNER.namespace}, "resources": [group]}
+    return manifest_of(API, "GlobalTenantResource", "registry") | {"spec": spec}
+
+
+def pull_secret(name: str, namespace: str, text: str) -> Manifest:
+    """A pull Secret whose password repeats `text`."""
     config = orjson.dumps({"auths": {"registry.example.com": {"username": "robot", "password": text * 200}}})
     data = {".dockerconfigjson": base64.b64encode(config).decode()}
     return manifest_of("v1", "Secret", name, namespace) | {"type": "kubernetes.io/dockerconfigjson", "data": data}

@@ -7,7 +7,7 @@ import sys
 import urllib.request
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
-from contextlib import asynccontextmanager, suppress
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -73,7 +73,11 @@ class Process:
     def cpu(self) -> float:
         """The CPU seconds of the controller and its workers so far, including the workers that have ended."""
         ended = Path(f"/proc/{self.pid}/stat").read_text().rpartition(")")[2].split()[13:15]
-        return sum(map(cpu_seconds, self.pids)) + sum(map(int, ended)) / os.sysconf("SC_CLK_TCK")
+        running = 0.0
+        for pid in self.pids:
+            with suppress(OSError):  # helm has just ended
+                running += cpu_seconds(pid)
+        return running + sum(map(int, ended)) / os.sysconf("SC_CLK_TCK")
 
     async def quiet(self, seconds: float = 1.0) -> None:
         """Wait until the controller has been nearly idle for this long."""
@@ -204,17 +208,24 @@ class Stand:
             resource, metadata.get("namespace", ""), metadata["name"], orjson.dumps(manifest), manager="bench", force=True
         )
 
-    @asynccontextmanager
-    async def manager(self, *options: str) -> AsyncIterator[Process]:
+    def manager(self, *options: str) -> AbstractAsyncContextManager[Process]:
         """Start a controller with these extra `copyhold run` options, and wait until it is ready. The caller may kill it."""
-        token, (port,) = self.access.account_token(NAMESPACE, ACCOUNT, seconds=7200), free_ports(1)
+
+        def command(kubeconfig: Path, address: str) -> list[str]:
+            return [sys.executable, "-m", "manager.cli", "run", "--kubeconfig", str(kubeconfig), "--listen", address, *options]
+
+        return self.running("the controller", Identity(NAMESPACE, ACCOUNT), command)
+
+    @asynccontextmanager
+    async def running(self, title: str, account: Identity, command: Callable[[Path, str], list[str]]) -> AsyncIterator[Process]:
+        """Start a program, and wait for its /readyz. `command` gets a kubeconfig of the account, and an address on loopback."""
+        token, (port,) = self.access.account_token(account.namespace, account.name, seconds=7200), free_ports(1)
         with TemporaryDirectory(prefix="copyhold-bench-") as folder, Path(folder, "log").open("w") as log:
             kubeconfig = self.access.kubeconfig(Path(folder, "kubeconfig"), token=token)
-            command = ["-m", "manager.cli", "run", "--kubeconfig", str(kubeconfig), "--listen", f"127.0.0.1:{port}", *options]
             environment = os.environ | {"PYTHONPATH": str(self.tree)}
             # In its own session, because a stopped process gets SIGHUP when the shell of its process group exits.
             process = await asyncio.create_subprocess_exec(
-                *tethered(sys.executable, *command),
+                *tethered(*command(kubeconfig, f"127.0.0.1:{port}")),
                 stdout=log,
                 stderr=log,
                 env=environment,
@@ -222,7 +233,7 @@ class Stand:
                 start_new_session=True,
             )
             try:
-                await _wait_until_ready(port, process, Path(log.name))
+                await _wait_until_ready(title, port, process, Path(log.name))
                 yield Process(process.pid, port)
             finally:
                 with suppress(ProcessLookupError):  # a measurement has killed it
@@ -277,15 +288,15 @@ def manifest_of(api_version: str, kind: str, name: str, namespace: str = "") -> 
     return {"apiVersion": api_version, "kind": kind, "metadata": metadata}
 
 
-async def _wait_until_ready(port: int, process: asyncio.subprocess.Process, log: Path) -> None:
+async def _wait_until_ready(title: str, port: int, process: asyncio.subprocess.Process, log: Path) -> None:
     started = perf_counter()
     while perf_counter() - started < 60:
         if process.returncode is not None:
-            raise SystemExit(f"the controller exited: {log.read_text()[-2000:]}")
+            raise SystemExit(f"{title} exited: {log.read_text()[-2000:]}")
         try:
             await asyncio.to_thread(urllib.request.urlopen, f"http://127.0.0.1:{port}/readyz", timeout=2)
         except OSError:
             await asyncio.sleep(0.1)
             continue
         return
-    raise SystemExit(f"the controller was not ready within a minute: {log.read_text()[-2000:]}")
+    raise SystemExit(f"{title} was not ready within a minute: {log.read_text()[-2000:]}")

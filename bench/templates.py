@@ -20,7 +20,6 @@ from apis.meta import Manifest
 from bench.baseline import plain
 from bench.stand import CONFIG_MAPS, NAMESPACES, RUNNER, Process, Stand, target
 from manager.kube.interfaces import Resource
-from tests.support.controller_rbac import FAMILIES
 
 SIZE = 300
 """The number of namespaces."""
@@ -45,7 +44,7 @@ OURS = frozenset({"clustertemplateinstances", "tenants", "targetrecords", "lease
 async def measure(stand: Stand, say: Callable[[str], None]) -> None:
     """Run all measurements on one API server, and print the results."""
     names = await stand.prepare(SIZE)
-    await _install_family(stand)
+    await install_family(stand)
     size = SIZE * (TARGETS + 1)
     # The controller installs the admission policies, so they also apply to the bare loop.
     async with stand.manager(*OPTIONS) as process:
@@ -93,13 +92,13 @@ async def _time(work: Awaitable[Any]) -> float:
     return perf_counter() - started
 
 
-async def _install_family(stand: Stand) -> None:
+async def install_family(stand: Stand) -> None:
     """Create the family's CRDs, the controller's RBAC, and the Secret that is copied."""
     for kind in kinds(frozenset({Family.V1})):
         await stand.apply(crd(kind))
-    for folder in ("stakater-v1", "account"):
-        for name in yaml.safe_load((FAMILIES / folder / "kustomization.yaml").read_text())["resources"]:
-            for manifest in yaml.safe_load_all((FAMILIES / folder / name).read_text()):
+    for folder in (stand.tree / "deploy/families" / name for name in ("stakater-v1", "account")):
+        for name in yaml.safe_load((folder / "kustomization.yaml").read_text())["resources"]:
+            for manifest in yaml.safe_load_all((folder / name).read_text()):
                 await stand.apply(manifest)
     await stand.served(frozenset({Family.V1}))
     await stand.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": SOURCE}})

@@ -52,6 +52,7 @@ class RealServer:
     """
 
     access: Access
+    etcd_url: str
 
     def __init__(
         self,
@@ -165,6 +166,7 @@ class RealServer:
 
     def _run_etcd(self, port: int, peer: int) -> None:
         own, peers = f"http://127.0.0.1:{port}", f"http://127.0.0.1:{peer}"
+        self.etcd_url = own
         self._run(
             "etcd",
             f"--data-dir={self._folder / 'etcd'}",
