@@ -6,16 +6,16 @@ from functools import partial
 from time import perf_counter
 
 from apis.meta import Manifest
-from bench.arrivals import TIMEOUT, watching
+from bench.arrivals import watching
 from bench.baseline import BareLoop
 from bench.fanout import MEMORY
 from bench.large_cluster import BUNDLE_STEP, CHART, RESOURCES, LargeCluster, chart_template
 from bench.report import percentile
 from bench.run import Note, Run, prepared, requests
 from bench.second_day import SECRETS, pull_secret, until_copied
-from bench.shapes import is_ready
+from bench.shapes import until_ready
 from bench.slices import Lane
-from bench.stand import CONFIG_MAPS, NAMESPACES, PARENTS, RUNNER, Process, concurrently, manifest_of
+from bench.stand import CONFIG_MAPS, NAMESPACES, RUNNER, Process, concurrently, manifest_of
 from bench.templates import OPTIONS, install_family
 from bench.versions import Version
 from tests.helm.assets import find as find_helm
@@ -83,10 +83,9 @@ async def _distribute(run: Run, cluster: LargeCluster, url: str) -> None:
     async with watching(stand, [CONFIG_MAPS], "ADDED") as arrivals:
         await arrivals.after(partial(concurrently, stand.apply, instances), settings)
 
-    await concurrently(stand.apply, cluster.parents())
-    async with asyncio.timeout(TIMEOUT):
-        while not all(map(is_ready, (await stand.cluster.list(PARENTS)).items)):
-            await asyncio.sleep(1)
+    for parent in cluster.parents():
+        await stand.apply(parent)
+        await until_ready(stand, parent)
 
 
 async def _short_lived(run: Run, cluster: LargeCluster, process: Process | None, note: Note, fill: Fill) -> None:

@@ -47,7 +47,10 @@ async def measure_bare(shape: Shape, version: Version, note: Note, lane: Lane) -
 
 
 async def measure_peer(shape: Shape, program: Path, version: Version, note: Note, lane: Lane) -> None:
-    """Measure this binary of kubernetes-replicator, in a cluster without Copyhold's admission policies."""
+    """Measure this binary of kubernetes-replicator, in a cluster without Copyhold's admission policies.
+
+    It runs without pauses, because its rate limit would refill during them.
+    """
     async with prepared(version, shape, lane) as run:
         await run.warm_up()
 
@@ -60,12 +63,14 @@ async def measure_peer(shape: Shape, program: Path, version: Version, note: Note
             return [str(program), f"-kubeconfig={kubeconfig}", f"-status-addr={address}"]
 
         async with run.stand.running(COLUMN, RUNNER, command) as process:
-            await _copy_and_rotate(run, process, note, write("x"), partial(write, "y"))
+            await _copy_and_rotate(run, process, note, write("x"), partial(write, "y"), pauses=False)
 
 
-async def _copy_and_rotate(run: Run, process: Process | None, note: Note, copy: Cause, rotation: Callable[[], Cause]) -> None:
+async def _copy_and_rotate(
+    run: Run, process: Process | None, note: Note, copy: Cause, rotation: Callable[[], Cause], *, pauses: bool = True
+) -> None:
     """`rotation` prepares the second change, after the first one."""
     where = f"in {run.shape.namespaces} namespaces"
-    note(f"A new Secret {where}", await until_copied(run, process, copy, "ADDED"))
-    figures = await until_copied(run, process, rotation(), "MODIFIED")
+    note(f"A new Secret {where}", await until_copied(run, process, copy, "ADDED", pauses=pauses))
+    figures = await until_copied(run, process, rotation(), "MODIFIED", pauses=pauses)
     note(f"The rotation of that Secret {where}", figures | ({MEMORY: process.peak()} if process else {}))

@@ -83,11 +83,12 @@ async def bare_secret(run: Run, note: Note) -> None:
 
 
 async def until_copied(
-    run: Run, process: Process | None, cause: Callable[[], Awaitable[object]], event_type: str
+    run: Run, process: Process | None, cause: Callable[[], Awaitable[object]], event_type: str, *, pauses: bool = True
 ) -> dict[str, float]:
     """The figures from `cause` until the pull Secret has had an event of this type in each namespace."""
     copies = [manifest_of("v1", "Secret", "registry", name) for name in run.shape.names]
-    async with watching(run.stand, [SECRETS], event_type) as arrivals, run.meter.measuring(process) as cost:
+    measuring = run.meter.measuring if pauses else run.meter.counting
+    async with watching(run.stand, [SECRETS], event_type) as arrivals, measuring(process) as cost:
         await arrivals.after(cause, copies)
     return {"until the last copy, s": cost.seconds} | cost.per("copy", len(copies)) | requests(cost)
 

@@ -86,9 +86,10 @@ def tenant(number: int) -> Manifest:
 async def until_ready(stand: Stand, parent: Manifest) -> None:
     """Wait until a parent is Ready in its current generation. A watch loads the server less than polling does."""
     resource, metadata = await stand.cluster.resource(API, parent["kind"]), parent["metadata"]
+    fields = f"metadata.name={metadata['name']}"
     async with asyncio.timeout(1800):
         while True:
-            async for event in stand.cluster.watch(resource, metadata.get("namespace", ""), since="0"):
+            async for event in stand.cluster.watch(resource, metadata.get("namespace", ""), fields=fields, since="0"):
                 if is_ready(event.object):
                     return
 
