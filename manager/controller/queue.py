@@ -143,6 +143,10 @@ class Queue(Generic[K]):
         """Whether a subqueue has no worker for another tenant."""
         return not self._lines[line].idle
 
+    def has_backlog(self, key: K) -> bool:
+        """Whether any key waits in the subqueue of this one."""
+        return bool(self._lines[self._line(key)].keys)
+
     def is_waiting(self, key: K) -> bool:
         """Whether a key has work, and no worker."""
         return key in self._work and key not in self._running

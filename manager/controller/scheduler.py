@@ -105,6 +105,9 @@ class ReplicaScheduler:
     def urgent(self, parent: Parent, free: Callable[[str], bool]) -> frozenset[str]:
         return self.triggers.queue.urgent(parent.uid, free)
 
+    def has_backlog(self, parent: Parent) -> bool:
+        return self.triggers.queue.has_backlog(parent.uid)
+
     def watch(self, proposal: Proposal) -> None:
         self.informers.begin(proposal.kinds)
 

@@ -66,6 +66,9 @@ class SingleCall:
     def urgent(self, parent: Parent, free: Callable[[str], bool]) -> frozenset[str]:
         return frozenset()
 
+    def has_backlog(self, parent: Parent) -> bool:
+        return False
+
     def watch(self, proposal: Proposal) -> None:
         pass
 

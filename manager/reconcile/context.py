@@ -80,6 +80,9 @@ class Scheduler(Protocol):
     def urgent(self, parent: Parent, free: Callable[[str], bool]) -> frozenset[str]:
         """Dequeue the `free` units that were triggered during this reconcile."""
 
+    def has_backlog(self, parent: Parent) -> bool:
+        """Whether other parents wait for the worker of this one."""
+
     def watch(self, proposal: Proposal) -> None:
         """Start watching the kinds that the proposal writes."""
 

@@ -12,7 +12,7 @@ from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.hooks import NATIVE, Hooks
 from manager.reconcile.interruption import Interruption
 from manager.reconcile.loop import Loop
-from manager.reconcile.planning.plan_context import PlanRequest
+from manager.reconcile.planning.plan_context import NO_UNIT, PlanRequest
 from manager.reconcile.planning.planner import check_parent, check_templates, propose_outside
 from manager.reconcile.pruning.finalize import finalize
 from manager.reconcile.pruning.outlook import look_ahead, prune_people, report_cordoned_access, revoke_ahead, revoking_if_slow
@@ -29,7 +29,7 @@ from policy.agenda.results import Failed, ParentBlocked, Units
 from policy.agenda.state import Extent
 from policy.agenda.steps import Report
 from policy.kube.contents import is_binding
-from policy.removal.budget import interrupted_removals
+from policy.removal.budget import Pruned, interrupted_removals
 from policy.removal.confirmations import confirmed_records
 from policy.removal.evidence import NO_APPLIES
 
@@ -98,6 +98,7 @@ async def _run_steps(
         return await _report_blocked(ctx, state, hooks, problem, interruption)
 
     requested = requested_units(state, intent, ctx.scheduler.plan_context(state.parent).tenancy, units)
+    is_overdue, pruned = state.has_uncounted, state.pruned
     steps = Steps(ctx, state, intent, waves, save, requested)
     extent = Extent.ALL_IN_BATCHES if steps.requested is None else Extent.REQUESTED
     report = await Loop(ctx.scheduler, state, steps.perform, interruption.is_due, extent).run()
@@ -109,6 +110,9 @@ async def _run_steps(
         case None:
             await steps.revoke()
             steps.result.requeue_after(WHOLE, 0.0 if report.repeat else None)
+            if not is_overdue and ctx.scheduler.has_backlog(state.parent) and _has_only_grown(steps, pruned):
+                steps.result.requeue_after(NO_UNIT, 0.0)  # a new namespace first gets the targets of the other parents
+                return steps.result
             return await _report_completed(ctx, state, hooks, waves, steps.result)
         case Failed(error):
             raise error
@@ -116,6 +120,15 @@ async def _run_steps(
             return await _report_blocked(ctx, state, hooks, cause, interruption)
         case _:
             return await _give_way(ctx, state, hooks)
+
+
+def _has_only_grown(steps: Steps, pruned: tuple[Pruned, ...]) -> bool:
+    """Whether a Ready parent has created recorded targets, and has nothing else to report. `pruned` is from before the steps."""
+    state = steps.state
+    is_plain = steps.requested is not None and state.rollout is None and state.ready[0] == "True"
+    has_problems = state.records.failed or state.revocations or any(state.last_plan.all_problems())
+    has_removals = state.leaving or state.pruned != pruned
+    return state.has_uncounted and is_plain and not (has_problems or has_removals or steps.result.after)
 
 
 def _may_never_prune(report: Report) -> bool:

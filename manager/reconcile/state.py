@@ -97,6 +97,7 @@ class ParentState:
     health: dict[Key, Checked] = field(default_factory=dict)  # every change of these targets triggers a reconcile
     rollout: RolloutState | None = None
     was_interrupted: bool = False
+    has_uncounted: bool = False  # the TargetRecords have new targets that the status does not count yet
     revocations: Mapping[Key, Revocation] = field(default_factory=dict)  # the withdrawn access that remains
     access_waves: AccessWaves | None = None  # while a dependency blocks a rollout
     orphans: list[str] = field(default_factory=list)  # `status.orphans`
@@ -270,6 +271,7 @@ class ParentState:
         """
         self.inventory.see(self.parent)
         await self.inventory.write(self.records, status)
+        self.has_uncounted = False
         latest = self.inventory.after(self.parent)
         if not keep_generation or latest.generation == self.parent.generation:
             self.parent = latest
@@ -277,7 +279,8 @@ class ParentState:
     async def save_shards(self) -> bool:
         """Write only the TargetRecords. Returns False if the records are not safe until `save`."""
         self.inventory.see(self.parent)
-        return await self.inventory.write_shards(self.records)
+        self.has_uncounted = await self.inventory.write_shards(self.records)
+        return self.has_uncounted
 
     def count_pruned(self, count: int, now: float, data: int = 0) -> None:
         """Record removals, and drop those that are older than the window of the delete budget."""

@@ -1,0 +1,74 @@
+"""A new namespace that several parents serve gets its targets before the parents report them."""
+
+import pytest
+
+from tests.scenario.test_request_counts import requests
+from tests.support.api import eventually, ref
+from tests.support.interleaving import Interleaved
+from tests.support.stage import config_map, group
+
+pytestmark = pytest.mark.e2e
+
+PARENTS = 3
+
+
+@pytest.fixture
+def served(stage, monkeypatch):
+    """A controller with one worker, a Tenant, and its parents. They have TargetRecords."""
+    monkeypatch.setattr("policy.inventory.INLINE", 0)
+    it = Interleaved(stage, lambda _call: False, lambda: None)
+    it.manager = stage.stopped_manager(workers=1)
+    it.start()
+    tenant = stage.tenant("solar", of=stage.mark)
+    stage.namespace("first", tenant)
+    selector = {"matchLabels": {"of": stage.mark}}
+    names = [f"base-{number}" for number in range(PARENTS)]
+    parents = [stage.global_resource(name, group(config_map(name)), _failing(name), tenantSelector=selector) for name in names]
+    for parent in parents:
+        stage.ready(parent)
+    requests(it)
+    return it, tenant, parents
+
+
+def _failing(name):
+    """A group whose target is invalid, in the namespaces with the label `fails`."""
+    return group(config_map(f"{name}-bad", {"not a key": "x"}), namespaceSelector={"matchLabels": {"fails": "yes"}})
+
+
+def writes(it):
+    """The kind of each write of a target, a TargetRecord or a parent."""
+    kinds = ("ConfigMap", "TargetRecord", "GlobalTenantResource")
+    return [call.resource.kind for call in it.calls if call.resource.kind in kinds and call.verb not in ("get", "list")]
+
+
+def test_each_target_is_recorded_and_created_before_the_first_report(stage, served):
+    it, tenant, parents = served
+    stage.namespace("second", tenant)
+    eventually(lambda: all(stage.read(parent)["status"]["size"] == 2 for parent in parents))
+    assert writes(it) == ["TargetRecord", "ConfigMap"] * PARENTS + ["TargetRecord", "GlobalTenantResource"] * PARENTS
+
+
+def test_a_failure_is_reported_before_the_next_parent_starts(stage, served):
+    it, tenant, parents = served
+    stage.namespace("second", tenant, fails="yes")
+    eventually(lambda: all(stage.read(parent)["status"]["size"] > 1 for parent in parents))
+    assert writes(it)[:5] == ["TargetRecord", "ConfigMap", "ConfigMap", "TargetRecord", "GlobalTenantResource"]
+
+
+def test_a_restart_before_the_report_loses_no_target(stage, served):
+    it, tenant, parents = served
+    it.manager.call(_drop_reports)
+    second = stage.namespace("second", tenant)
+    eventually(lambda: writes(it).count("ConfigMap") == PARENTS)
+    it.manager.idle()
+    assert 1 in [stage.read(parent)["status"]["size"] for parent in parents]
+
+    it.manager.restart()
+    for parent in parents:
+        stage.delete(parent)
+    for number in range(PARENTS):
+        stage.gone(ref("v1", "ConfigMap", f"base-{number}", second))
+
+
+async def _drop_reports(controller):
+    controller.queue.later = lambda *_: None
