@@ -2,11 +2,12 @@
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 
 from apis.meta import Manifest
 from bench.stand import Stand
 from manager.kube.interfaces import Resource
+from manager.transport.connections import Interrupted
 
 TIMEOUT = 1800
 
@@ -35,15 +36,19 @@ class Arrivals:
 
 @asynccontextmanager
 async def watching(stand: Stand, resources: Iterable[Resource], event_type: str) -> AsyncIterator[Arrivals]:
-    """Watch these resources in all namespaces, for the events of one type from now on."""
+    """Watch these resources in all namespaces, for the events of one type from now on.
+
+    Call it inside a timed block, because a lane can wait for minutes before and after one.
+    """
     arrivals = Arrivals()
 
     async def watch(resource: Resource, since: str) -> None:
         while True:
-            async for event in stand.cluster.watch(resource, since=since, metadata=True):
-                since = event.object["metadata"]["resourceVersion"]
-                if event.type == event_type:
-                    arrivals.see(resource.kind, event.object["metadata"])
+            with suppress(Interrupted):  # the client ends a silent watch, and the next one continues it
+                async for event in stand.cluster.watch(resource, since=since, metadata=True):
+                    since = event.object["metadata"]["resourceVersion"]
+                    if event.type == event_type:
+                        arrivals.see(resource.kind, event.object["metadata"])
 
     async with asyncio.TaskGroup() as group:
         tasks = []

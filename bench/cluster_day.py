@@ -96,7 +96,7 @@ async def _short_lived(run: Run, cluster: LargeCluster, process: Process | None,
         await stand.apply(namespace)
         await send()
 
-    async with watching(stand, RESOURCES, "ADDED") as arrivals, run.meter.measuring(process) as cost:
+    async with run.meter.measuring(process) as cost, watching(stand, RESOURCES, "ADDED") as arrivals:
         for number, name in enumerate(names):
             targets = cluster.targets(name, number)
             cause, started = partial(create, cluster.namespace(name, number), fill(targets)), run.lane.now()
@@ -110,7 +110,7 @@ async def _short_lived(run: Run, cluster: LargeCluster, process: Process | None,
         live = await stand.cluster.get(NAMESPACES, "", name) or {}
         await stand.cluster.delete(NAMESPACES, "", name, uid=live["metadata"]["uid"], resource_version="")
 
-    async with watching(stand, [NAMESPACES], "DELETED") as arrivals, run.meter.measuring(process) as cost:
+    async with run.meter.measuring(process) as cost, watching(stand, [NAMESPACES], "DELETED") as arrivals:
         await arrivals.after(partial(concurrently, delete, names), (manifest_of("v1", "Namespace", name) for name in names))
     note(f"{len(names)} deleted namespaces: {cluster}", {"seconds": cost.seconds} | cost.per("namespace", len(names)))
 

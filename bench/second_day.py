@@ -88,9 +88,11 @@ async def until_copied(
     """The figures from `cause` until the pull Secret has had an event of this type in each namespace."""
     copies = [manifest_of("v1", "Secret", "registry", name) for name in run.shape.names]
     measuring = run.meter.measuring if pauses else run.meter.counting
-    async with watching(run.stand, [SECRETS], event_type) as arrivals, measuring(process) as cost:
+    async with measuring(process) as cost, watching(run.stand, [SECRETS], event_type) as arrivals:
+        started = run.lane.now()
         await arrivals.after(cause, copies)
-    return {"until the last copy, s": cost.seconds} | cost.per("copy", len(copies)) | requests(cost)
+        seconds = run.lane.now() - started
+    return {"until the last copy, s": seconds} | cost.per("copy", len(copies)) | requests(cost)
 
 
 def copying(source: Manifest) -> Manifest:
