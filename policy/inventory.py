@@ -600,11 +600,14 @@ def plan_update(
     room: int,
     expected: int = 0,
     in_waves: bool = False,
+    may_resize: bool = True,
 ) -> WritePlan | None:
     """The result of `plan_write`, computed only from the shards of the `changed` keys. None if the layout may have to change."""
     layout = before.layout
     count = max(len(after), expected)
-    if len(after) <= INLINE or len(changed) > 2 * FULL or layout.shards != _shards_for(layout, count, in_waves=in_waves):
+    if len(after) <= INLINE or len(changed) > 2 * FULL:
+        return None
+    if may_resize and layout.shards != _shards_for(layout, count, in_waves=in_waves):
         return None
     if layout.by is ShardBy.NAME and (expected or not all(key in after for key in changed)):
         return None

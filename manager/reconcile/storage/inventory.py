@@ -149,13 +149,14 @@ class Inventory:
     async def write_shards(self, records: RecordIndex) -> bool:
         """Save the records without the status. Returns False if that is not enough, and the caller must `write` both.
 
-        It is enough if the layout stays, no rollout runs, and the API server confirms that the parent is unchanged.
+        It is enough if no shard overflows, no rollout runs, and the API server confirms that the parent is unchanged.
+        The number of shards changes only with the next `write`, so that no create waits for that.
         """
         if records is not self._saved or not self.layout.shards or self._unconfirmed or is_rolling_out(self.status):
             return False
         self._saved = None
         keys = records.drain()
-        plan = plan_update(self._parent.uid, self._stored, records, keys, inline=False, room=0, expected=self.expected)
+        plan = plan_update(self._parent.uid, self._stored, records, keys, inline=False, room=0, may_resize=False)
         if plan is None:
             return False
         updates = {key: records[key] for key in keys if key in records}

@@ -153,8 +153,16 @@ async def test_a_new_target_is_recorded_without_a_write_of_the_status():
     assert parent(objects).status["size"] == 1_510
 
 
-@pytest.mark.parametrize(("count", "status"), [(100, {}), (2_000, {}), (1_500, ROLLING)], ids=["inline", "full", "rollout"])
-async def test_another_layout_and_a_rollout_need_the_status(count, status):
+async def test_the_shards_double_only_after_the_creates():
+    objects, memory, index = await grown(2_000, 10)
+    assert await memory.write_shards(index)
+    assert (len(objects.objects(RECORDS)), await loaded(objects)) == (8, many(2_010))
+    await memory.write(index, {})
+    assert (len(objects.objects(RECORDS)), await loaded(objects)) == (16, many(2_010))
+
+
+@pytest.mark.parametrize(("count", "status"), [(100, {}), (1_500, ROLLING)], ids=["inline", "rollout"])
+async def test_an_inline_inventory_and_a_rollout_need_the_status(count, status):
     objects, memory, index = await grown(count, 10, **status)
     assert (await memory.write_shards(index), objects.log) == (False, [])
     await memory.write(index, status)
