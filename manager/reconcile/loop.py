@@ -62,7 +62,7 @@ class Loop:
 
     async def _next_result(self) -> StepResult:
         # Batches without any write must not delay an urgent unit either.
-        if self._arrivals.empty() and any(batch.divided for batch in self._agenda.running):
+        if self._arrivals.empty() and any(batch.is_one_of_several for batch in self._agenda.running):
             self._collect_triggers()
 
         arrival = await self._arrivals.get()

@@ -124,7 +124,7 @@ class Steps:
             return ParentBlocked(problem, batch)
         if proposal is None or proposal.narrow:
             return Entangled(batch)
-        if batch.divided and not is_independent(proposal.plan, self.intent.scope.kind):
+        if batch.is_one_of_several and not is_independent(proposal.plan, self.intent.scope.kind):
             return Entangled(batch)
 
         self._accept(proposal, batch.units)
@@ -205,7 +205,7 @@ class Steps:
 
     def _expect_records(self, step: Write) -> None:
         """Estimate the size of the inventory after a fan-out, so that it is divided into TargetRecords only once."""
-        if step.batch.urgent or not step.batch.divided:
+        if step.batch.urgent or not step.batch.is_one_of_several:
             return
         if new := sum(decision.item.record is None for decision in step.planned.plan.decisions):
             units = len(step.batch.units or ())

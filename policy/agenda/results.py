@@ -18,7 +18,7 @@ class Batch:
 
     units: Units
     urgent: bool = False  # they were triggered during this reconcile
-    divided: bool = False  # other batches are planned separately, so they must not be able to contradict this one
+    is_one_of_several: bool = False  # the others are planned separately, so they must not be able to contradict it
 
 
 @value_class

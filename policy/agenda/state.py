@@ -43,7 +43,7 @@ class Phase(Enum):
 
     SELECTING = auto()
     COLLECTING = auto()  # removals are collected; new targets wait, because they would raise the delete budget
-    GROWING = auto()  # the budget is checked
+    GROWING = auto()  # the budget has been checked, and new targets are written
     PRUNING = auto()
     DONE = auto()
 
@@ -80,7 +80,7 @@ class Agenda:
     ready: Batch | Planned | None = None  # the batch that is planned or written next
     running: frozenset[Batch] = frozenset()
     removals: Mapping[Key, Decision] = field(default_factory=dict)
-    unplanned: bool = False  # an urgent unit could not be planned, and may render one of the removals
+    urgent_plan_failed: bool = False  # that unit may render one of the removals
     repeat: bool = False  # a full reconcile must follow
     stop: Stop | None = None
 
@@ -92,12 +92,12 @@ class Agenda:
     @property
     def accepts_triggers(self) -> bool:
         """Whether more units may become urgent. A chain of urgent batches would delay pruning and the status for ever."""
-        is_repeated = self.stop is not None or self.unplanned
-        return not is_repeated and not self.has_urgent_batch
+        will_restart = self.stop is not None or self.urgent_plan_failed
+        return not will_restart and not self.has_urgent_batch
 
     def is_free(self, unit: str) -> bool:
         """Whether a unit may start an urgent batch. Otherwise an older decision could overwrite the newer one."""
-        return unit != SHARED and not any(unit in (batch.units or ()) for batch in self.running if batch.divided)
+        return unit != SHARED and not any(unit in (batch.units or ()) for batch in self.running if batch.is_one_of_several)
 
 
 def after(agenda: Agenda, result: StepResult) -> Agenda:
@@ -189,7 +189,7 @@ def _after_problem(agenda: Agenda, result: Entangled | ParentBlocked | Failed) -
         return _stopped(agenda, result)
 
     # The other batches continue. The next reconcile plans all units, or reports the problem.
-    agenda = replace(agenda, unplanned=True, repeat=True)
+    agenda = replace(agenda, urgent_plan_failed=True, repeat=True)
     if agenda.phase in (Phase.PRUNING, Phase.DONE):
         return agenda
     selected = agenda.divided.intersection(batch.units or ())  # they may not have had their turn yet

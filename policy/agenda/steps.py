@@ -24,7 +24,7 @@ class CompleteRendering:
 
     def __init__(self, agenda: Agenda) -> None:
         has_work = agenda.running or agenda.ready or agenda.backlog != Backlog()
-        has_gaps = agenda.unplanned or agenda.stop
+        has_gaps = agenda.urgent_plan_failed or agenda.stop
         if has_work or has_gaps or agenda.phase is not Phase.GROWING:
             raise ValueError("the rendering is incomplete, so nothing may be pruned")
         self.removals: Collection[Decision] = agenda.removals.values()
@@ -140,20 +140,20 @@ def _urgent_batch(agenda: Agenda) -> Batch | None:
     units = frozenset(filter(agenda.is_free, agenda.backlog.urgent))
     if not units or agenda.has_urgent_batch:
         return None
-    return Batch(units, urgent=True, divided=bool(agenda.divided))
+    return Batch(units, urgent=True, is_one_of_several=bool(agenda.divided))
 
 
 def _current_batch(agenda: Agenda) -> Batch | None:
     if sum(not batch.urgent for batch in agenda.running) >= LANES:
         return None
     units = next_batch(filter(agenda.is_free, agenda.backlog.current), agenda.batch_size)
-    return Batch(units, divided=True) if units else None
+    return Batch(units, is_one_of_several=True) if units else None
 
 
 def _next_phase(agenda: Agenda) -> tuple[Agenda, Step]:
     if agenda.phase is Phase.COLLECTING:
         return agenda, CheckBudget(agenda.removals.values())
-    may_prune = agenda.phase is Phase.GROWING and not agenda.unplanned
+    may_prune = agenda.phase is Phase.GROWING and not agenda.urgent_plan_failed
     if may_prune and agenda.removals:
         return replace(agenda, phase=Phase.PRUNING), Prune(CompleteRendering(agenda))
     return agenda, Report(repeat=agenda.repeat)

@@ -32,9 +32,9 @@ class Gate(NamedTuple):
     """One row of the table."""
 
     judge: Callable[[Decision, Record, Evidence], Decision]
-    wait: Reason | None  # its row in the manual, if it can delay a removal
     concerns: Callable[[Traits], bool]
-    needs: Read | None
+    wait: Reason | None = None  # its row in the manual, if it can delay a removal
+    needs: Read | None = None
 
 
 def _all_parents(_traits: Traits) -> bool:
@@ -46,6 +46,7 @@ def _all_but_permits(traits: Traits) -> bool:
 
 
 def _with_groups(traits: Traits) -> bool:
+    """TenantResource, GlobalTenantResource and the owners of the library."""
     return traits.has_groups
 
 
@@ -54,22 +55,32 @@ def _handing_over(traits: Traits) -> bool:
 
 
 GATES = (
-    Gate(orphans.follow_cascade, None, _all_but_permits, None),
-    Gate(orphans.await_match, Reason.ORPHAN_UNMATCHED, _all_but_permits, None),
-    Gate(timing.start_source_wait, None, _with_groups, None),
-    Gate(timing.await_wave, Reason.ROLLOUT_PENDING, _with_groups, None),
-    Gate(timing.await_source, Reason.SOURCE_PENDING, _with_groups, None),
-    Gate(timing.await_own_replacement, Reason.REPLACEMENT_PENDING, _all_but_permits, None),
-    Gate(handover.ignore_unpermitted, None, _handing_over, Read.CLAIMS),
-    Gate(handover.await_next_parent, Reason.HANDOVER_PENDING, _handing_over, None),
-    Gate(timing.await_replacement, Reason.REPLACEMENT_PENDING, _all_but_permits, None),
-    Gate(orphans.yield_to_platform, None, _all_parents, None),
-    Gate(data.await_confirmation, Reason.CONFIRMATION_PENDING, _with_groups, None),
-    Gate(data.await_contents, Reason.CONTENTS_PENDING, _with_groups, Read.RECORDED_CONTENTS),
-    Gate(data.await_contents, Reason.CONTENTS_PENDING, _with_groups, Read.LIVE_CONTENTS),
-    Gate(dependents.await_dependents, Reason.CONTENTS_PENDING, _with_groups, Read.REFERENCES),
-    Gate(dependents.drop_references, None, _with_groups, None),
-    Gate(orphans.label, None, _with_groups, Read.CONTAINERS),
+    # A parent that is deleted with `--cascade=orphan` orphans its targets.
+    Gate(orphans.follow_cascade, concerns=_all_but_permits),
+    # A target stays while its group may have changed to `deletion: Orphan`.
+    Gate(orphans.await_match, concerns=_all_but_permits, wait=Reason.ORPHAN_UNMATCHED),
+    # A removal waits for its wave. Data whose source is missing also waits two minutes, which start before the wave.
+    Gate(timing.start_source_wait, concerns=_with_groups),
+    Gate(timing.await_wave, concerns=_with_groups, wait=Reason.ROLLOUT_PENDING),
+    Gate(timing.await_source, concerns=_with_groups, wait=Reason.SOURCE_PENDING),
+    # A target stays until its replacements are Ready, or until another parent that renders it has taken it over.
+    Gate(timing.await_own_replacement, concerns=_all_but_permits, wait=Reason.REPLACEMENT_PENDING),
+    Gate(handover.ignore_unpermitted, concerns=_handing_over, needs=Read.CLAIMS),
+    Gate(handover.await_next_parent, concerns=_handing_over, wait=Reason.HANDOVER_PENDING),
+    Gate(timing.await_replacement, concerns=_all_but_permits, wait=Reason.REPLACEMENT_PENDING),
+    # A local parent leaves no orphaned fields in an object that the platform has created and protects.
+    Gate(orphans.yield_to_platform, concerns=_all_parents),
+    # A user must confirm the deletion of data, if a setting asks for that.
+    Gate(data.await_confirmation, concerns=_with_groups, wait=Reason.CONFIRMATION_PENDING),
+    # A Namespace or CRD stays while it contains a target or an orphan that must stay. The inventories show most of them, and
+    # the live objects show the rest. Objects that never were targets do not count, and are deleted with it.
+    Gate(data.await_contents, concerns=_with_groups, wait=Reason.CONTENTS_PENDING, needs=Read.RECORDED_CONTENTS),
+    Gate(data.await_contents, concerns=_with_groups, wait=Reason.CONTENTS_PENDING, needs=Read.LIVE_CONTENTS),
+    # The garbage collector must not delete a target that stays, together with its owner.
+    Gate(dependents.await_dependents, concerns=_with_groups, wait=Reason.CONTENTS_PENDING, needs=Read.REFERENCES),
+    Gate(dependents.drop_references, concerns=_with_groups),
+    # An object that stays gets a label if another parent could delete it, alone or with its Namespace or CRD.
+    Gate(orphans.label, concerns=_with_groups, needs=Read.CONTAINERS),
 )
 
 BEFORE_READS = tuple(takewhile(lambda gate: gate.needs is None, GATES))

@@ -20,13 +20,13 @@ from policy.rollout.baseline import ABSENT, all_return, has_changed, newcomers, 
 from policy.rollout.halt import SAMPLE, Culprits, Failure, Halt, Rendered, Target, halt_of
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.revision import Revision
-from policy.rollout.targets import counts, is_change, is_pruned, is_withdrawn_in_waves, withdrawn_in_waves
+from policy.rollout.targets import affects_wave, is_change, is_pruned, is_withdrawn_in_waves, marked_for_wave
 from policy.rollout.waves import Fleet
 from policy.ssa.payload import digest_of
 from policy.upgrade.digests import digest_input
 
 
-class Planned(NamedTuple):
+class SurveyedBatch(NamedTuple):
     """The plan of some units."""
 
     plan: Plan
@@ -45,21 +45,22 @@ class Findings:
         self._retries: dict[str, set[str]] = defaultdict(set)  # by group: `Revision.retried`
         self._payloads: dict[str, list[tuple[str, Key, str]]] = defaultdict(list)  # by group: unit, key and digest of each change
         self._records = RecordIndex()
-        self._replaced: set[str] = set()
-        self._unready: set[str] = set()
-        self._recovering: set[str] = set()
+        self._replaced: set[str] = set()  # the units in which the change replaces an unhealthy target
+        self._unready: set[str] = set()  # the units with a failed target or a render error
+        self._recovering: set[str] = set()  # the units with an unhealthy target that has its manifest already
         self._unrendered: list[Record] = []  # the targets that this revision may have withdrawn
         self._removing: list[Record] = []  # the targets that an earlier revision has withdrawn
         self._shared: set[Key] = set()  # the targets that several units render
         self._targets: dict[str, list[Target]] = {SHARED: []}  # by unit; empty when the rollout is complete
         self._unclear: set[str] = set()  # the units with a render error
         self._groups: dict[str, str] = {}  # the digest of each group that follows the waves
-        self._digest = self._declared = ""
-        self.problems: list[tuple[str, str]] = []  # `Planned.problems` of all batches
+        self._digest = ""  # of the parent, its ServiceAccount and its shared sources
+        self._declared = ""  # of the scope, the ServiceAccount and the groups as they are written
+        self.problems: list[tuple[str, str]] = []  # `SurveyedBatch.problems` of all batches
         self.fleet = Fleet.empty(spec)
         self.current_groups = CurrentGroups(intent)
 
-    def note(self, planned: Planned) -> None:
+    def note(self, planned: SurveyedBatch) -> None:
         """Record the changes of a plan."""
         self.follow(planned, ())
         self.problems += planned.problems
@@ -73,7 +74,7 @@ class Findings:
         desired = decision.item.desired
         record = decision.item.record
         unit = decision.source.unit
-        if failing := record is not None and not record.ok and counts(record):
+        if failing := record is not None and not record.ok and affects_wave(record):
             self._unready.add(unit)
         if failing and _replaces_unhealthy(decision):
             self._replaced.add(unit)
@@ -100,7 +101,7 @@ class Findings:
             return
         if is_withdrawn_in_waves(record):
             self._removing.append(record)
-        self._unrendered += withdrawn_in_waves(record, number)
+        self._unrendered += marked_for_wave(record, number)
 
     def identify(self, records: RecordIndex, parent: str, account: str, sources: Mapping[str, set[tuple[str, str]]]) -> None:
         """Compute the digests, after the last plan.
@@ -108,7 +109,7 @@ class Findings:
         `parent` is the digest of the parent. `sources` has the names and digests of each group's shared sources.
         """
         for key in set(records.of((SHARED,))) - self._shared:
-            self._unrendered += withdrawn_in_waves(records[key], records.latest + 1)
+            self._unrendered += marked_for_wave(records[key], records.latest + 1)
         self._records = records
         common = [asdict(self._intent.scope), account]
         specs = {
@@ -121,11 +122,12 @@ class Findings:
             inputs = [parent if _may_read_parent(group) else "", sorted(sources.get(path, ()))]
             self._groups[path] = digest_of([common, specs[path], inputs])
 
-    def follow(self, planned: Planned, units: Collection[str] | None) -> None:
+    def follow(self, planned: SurveyedBatch, units: Collection[str] | None) -> None:
         """Update the findings with a plan of these units, or of all. Units can join, leave and change without a new revision."""
         units = self.fleet.units if units is None else units
         self.fleet = self.fleet.updated(units, planned.served)
-        if not self._targets:
+        is_finished = not self._targets
+        if is_finished:
             return
         self._unclear = self._unclear.difference(units).union(unit for unit, _ in planned.problems)
         found: dict[str, list[Target]] = {unit: [] for unit in planned.served}
@@ -252,7 +254,7 @@ class Findings:
         waiting = self._waiting_targets(progress, self._sample_units(progress))
         halt = halt_of(failures, waiting, self._groups, progress.digests.changing)
         halt = replace(halt, lasting=bool(progress.pending))
-        return self.with_others(replace(progress, halt=halt))
+        return self.with_blocked_changes(replace(progress, halt=halt))
 
     def halted(self, progress: Progress, records: RecordIndex) -> Callable[[Decision], bool]:
         """A test of whether a decision concerns a target that has halted the rollout."""
@@ -269,12 +271,12 @@ class Findings:
         if not names or len(names) == SAMPLE:
             units = failed - self._unclear
             changed = [records[key] for key in records.of(units) if has_changed(records[key])]
-            failing = [record for record in changed if not record.ok and counts(record)]
+            failing = [record for record in changed if not record.ok and affects_wave(record)]
             names |= {_name(record.key) for record in failing or changed}
         return Culprits.among(list(self._targets_of(halt.units or failed)), names)
 
     def _failures_of(self, record: Record) -> list[Failure]:
-        if record.ok or not counts(record):
+        if record.ok or not affects_wave(record):
             return []
         name = _name(record.key)
         refused = record.reason not in (Reason.PROGRESSING, Reason.UNHEALTHY)
@@ -293,7 +295,7 @@ class Findings:
             by_place |= {target.place: unit for target in self._waiting_targets(progress, [unit])}
         return list(dict.fromkeys((*samples, *by_place.values())))
 
-    def with_others(self, progress: Progress) -> Progress:
+    def with_blocked_changes(self, progress: Progress) -> Progress:
         """Add the names of the other changes that a halt blocks.
 
         Names may differ between units, so spec paths are compared too.

@@ -74,15 +74,15 @@ def is_pruned(decision: Decision) -> bool:
     return decision.reason in _PRUNED
 
 
-def withdrawn_in_waves(record: Record, number: int) -> list[Record]:
+def marked_for_wave(record: Record, number: int) -> list[Record]:
     """The record marked to wait for its wave, if the plan with this number has withdrawn its target.
 
     A record without a payload is from a restore. Its target may belong to a Tenant that has left, so a role or a binding is
     removed at once.
     """
     change = withdrawal(record) or PendingChange(number)
-    prompt = record.policy.rollout is Pace.IMMEDIATE or (not record.payload and grants_access(record.key))
-    return [] if prompt or change.number != number else [replace(record, change=change._replace(waves=True))]
+    skips_waves = record.policy.rollout is Pace.IMMEDIATE or (not record.payload and grants_access(record.key))
+    return [] if skips_waves or change.number != number else [replace(record, change=change._replace(waves=True))]
 
 
 class Slot(NamedTuple):
@@ -208,7 +208,7 @@ def _has_drifted(record: Record, live: Live | None, owner: Owner) -> bool:
     return mine is None or mine.fields != record.fields
 
 
-def counts(record: Record) -> bool:
+def affects_wave(record: Record) -> bool:
     """Whether an unfinished target makes its unit unready. One in a cordoned namespace does not, as that can last for weeks."""
     return record.policy.rollout is Pace.WAVES and record.reason not in (Reason.ROLLOUT_PENDING, Reason.NAMESPACE_CORDONED)
 
@@ -226,7 +226,7 @@ def lacks_manifest(record: Record) -> bool:
 
 def is_broken(record: Record) -> bool:
     """Whether a target fails for a reason that its namespace can cause. A refusal for an item is that item's failure."""
-    if record.ok or not counts(record) or (record.item and lacks_manifest(record)):
+    if record.ok or not affects_wave(record) or (record.item and lacks_manifest(record)):
         return False
     return record.reason not in (Reason.UNAVAILABLE, Reason.STALE, Reason.AWAITING_RESTORE)
 
@@ -250,12 +250,12 @@ def unready_units(
         record = records[key]
         if record.reason in done or record.unit == SHARED or is_ignored(record):
             continue
-        if counts(record) or key in delayed:
+        if affects_wave(record) or key in delayed:
             unready[record.unit] = Unready.NOT_YET
 
     failed = list(problems)
     for key, record in records.failed.items():
-        if key not in delayed and counts(record) and not is_ignored(record):
+        if key not in delayed and affects_wave(record) and not is_ignored(record):
             recovering = record.reason == Reason.UNHEALTHY and may_recover(record)
             failed.append((record.unit, Reason.PROGRESSING if recovering else record.reason))
 

@@ -27,7 +27,7 @@ def with_waves(report: PlanReport, proposal: Proposal, records: RecordIndex, sur
     parent = report.parent
     stored = Progress.of(parent.status)
     requests = Requests.of(parent.annotations)
-    progress = survey.with_others(begin(stored, survey.fleet, survey.revision(stored), requests))
+    progress = survey.with_blocked_changes(begin(stored, survey.fleet, survey.revision(stored), requests))
     waves = tuple(planned_waves(progress, survey.fleet))
     is_stopped = requests.paused or (progress.phase is Phase.HALTED and not progress.is_resumed_by(requests.resume))
     by_unit = _waits_by_unit(waves)

@@ -34,17 +34,21 @@ FEW_NAMESPACES = 4
 """Up to this number of namespaces are listed one by one."""
 
 
+def _is_namespace(key: Key) -> bool:
+    return key[:2] == NAMESPACE
+
+
 def recorded_in(records: Mapping[Key, Record], containers: Set[Key]) -> list[tuple[Key, Record]]:
     """The records of the targets in these containers, each with its container."""
     candidates: Iterable[Record] = records.values()
-    if isinstance(records, RecordIndex) and all(key[:2] == NAMESPACE for key in containers):
+    if isinstance(records, RecordIndex) and all(map(_is_namespace, containers)):
         candidates = (records[key] for key in records.of(records.units_in({key.name for key in containers})))
     return [(key, record) for record in candidates for key in containers_of(record.key, record.resource) if key in containers]
 
 
 async def live_contents(reader: ClusterReader, containers: Set[Key], actor: Actor | None) -> list[tuple[Key, Manifest]]:
     """The metadata of the managed and the orphaned objects, each with its container. Raises Unavailable."""
-    namespaces = sorted(key.name for key in containers if key[:2] == NAMESPACE)
+    namespaces = sorted(key.name for key in containers if _is_namespace(key))
     everywhere = [("", MANAGED), ("", ORPHANED)]
     in_namespaces = [(name, "") for name in namespaces] if len(namespaces) <= FEW_NAMESPACES else everywhere
     found: list[tuple[Key, Manifest]] = []
@@ -55,7 +59,7 @@ async def live_contents(reader: ClusterReader, containers: Set[Key], actor: Acto
                 if labels_of(item).keys() & {MANAGED, ORPHANED}:
                     found.extend((key, item) for key in containers_of(Ref.of(item).key, resource.plural) if key in containers)
 
-    reader.doubt()
+    reader.doubt()  # the cached discovery may lack a new kind
     for resource in await reader.served():
         if Key(*CRD, "", f"{resource.plural}.{resource.group}") in containers:
             await gathered(search(resource, *query) for query in everywhere)
@@ -83,9 +87,9 @@ class OtherContents:
         """The contents according to the parents whose scope reaches the containers."""
         if not self._parent.traits.in_controller:
             return []
-        namespaces = {key.name if key[:2] == NAMESPACE else "" for key in containers}
-        if "" in namespaces:  # a CRD concerns the parents of every namespace
-            namespaces.update(self._plan_ctx.tenancy.namespaces)
+        namespaces = {key.name for key in containers if _is_namespace(key)}
+        if not all(map(_is_namespace, containers)):  # a CRD concerns cluster-scoped targets, and those in every namespace
+            namespaces.update(("", *self._plan_ctx.tenancy.namespaces))
         return await self._of_parents(await Peers(self._plan_ctx, self._parent, self._now).reaching(namespaces), containers)
 
     async def unrecorded(self, containers: Set[Key]) -> list[Content]:

@@ -20,7 +20,10 @@ from policy.removal.orphaning import UNMATCHED, UNREADABLE, guess, orphan_groups
 async def match_orphans(
     plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], now: datetime
 ) -> tuple[dict[Key, Record], dict[Key, str]]:
-    """The changed records, and a message for each one that cannot be matched. Nothing is rendered after a match."""
+    """The changed records, and a message for each one that cannot be matched.
+
+    It renders nothing if the status shows that the records were matched to these groups already.
+    """
     if parent.traits.in_controller and orphan_groups(parent) in ("", parent.status.get("orphanGroups")):
         return {}, {}
 
@@ -36,23 +39,24 @@ async def match_orphans(
     in_others = list(map(Mentions, others))
 
     keys = {key async for key in paced(removable) if _is_mentioned(key, in_orphaning)}
-    kept = await sample(plan_ctx, parent, intent, orphaning, keys, now)
-    removed = await sample(plan_ctx, parent, intent, others, keys - kept.desired.keys(), now)
+    by_orphan_groups = await sample(plan_ctx, parent, intent, orphaning, keys, now)
+    by_remove_groups = await sample(plan_ctx, parent, intent, others, keys - by_orphan_groups.desired.keys(), now)
 
-    matched = list(kept.desired)
+    matched = list(by_orphan_groups.desired)
     unmatched = {}
     has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
-    async for key in paced(keys.difference(kept.desired, removed.desired)):
+    async for key in paced(keys.difference(by_orphan_groups.desired, by_remove_groups.desired)):
         left = has_left(records[key])
-        may_be_removed = left or key in removed.unknown
-        other = max((mentions(key) if may_be_removed else Mention.NONE for mentions in in_others), default=None)
-        orphan = max(mentions(key) for mentions in in_orphaning)
-        deletion = guess(orphan, other, failed=key in kept.unknown, left=left)
+        may_be_removed = left or key in by_remove_groups.unknown
+        remove_mention = max((mentions(key) if may_be_removed else Mention.NONE for mentions in in_others), default=None)
+        orphan_mention = max(mentions(key) for mentions in in_orphaning)
+        deletion = guess(orphan_mention, remove_mention, failed=key in by_orphan_groups.unknown, left=left)
         if deletion is None:
-            cause = kept.unknown.get(key) or removed.unknown.get(key) or "a group with deletion: Remove names it too"
-            unmatched[key] = UNMATCHED.format(cause=cause)
-        elif deletion is Deletion.ORPHAN and orphan is Mention.POSSIBLE and is_binding(key):  # a wrong guess would keep access
-            unmatched[key] = UNREADABLE.format(cause=kept.unknown[key])
+            failure = by_orphan_groups.unknown.get(key) or by_remove_groups.unknown.get(key)
+            unmatched[key] = UNMATCHED.format(cause=failure or "a group with deletion: Remove names it too")
+        elif deletion is Deletion.ORPHAN and orphan_mention is Mention.POSSIBLE and is_binding(key):
+            # A wrong guess would keep access.
+            unmatched[key] = UNREADABLE.format(cause=by_orphan_groups.unknown[key])
         elif deletion is Deletion.ORPHAN:
             matched.append(key)
     return {key: records[key].orphaning() for key in matched}, unmatched

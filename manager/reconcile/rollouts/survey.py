@@ -17,7 +17,7 @@ from policy.plan.for_each.item_edits import ItemDigest, selection_digests
 from policy.plan.for_each.part_index import PartIndex
 from policy.plan.groups import content_digest
 from policy.record_index import RecordIndex
-from policy.rollout.findings import Findings, Planned
+from policy.rollout.findings import Findings, SurveyedBatch
 from policy.rollout.item_sources import ItemSources
 from policy.rollout.items import (
     ignorable,
@@ -149,7 +149,7 @@ class Survey(Findings):
         """The digests of the shared sources, by name."""
         return dict(sorted((str(source), self._pinned[source]) for source in self.shared_sources))
 
-    def planned(self, proposal: Proposal) -> Planned:
+    def planned(self, proposal: Proposal) -> SurveyedBatch:
         """The parts of a proposal that a rollout needs."""
         served = served_labels(self._intent, proposal.rendered, proposal.tenancy) if proposal.tenancy else {}
         plan = proposal.plan
@@ -159,7 +159,7 @@ class Survey(Findings):
             )
         recorded = {record.part for each in plan.decisions if (record := each.item.record)} if proposal.problems else ()
         problems = (problem for problem in proposal.problems if self.can_halt(problem, recorded))
-        return Planned(plan, served, [(problem.unit, problem.group.path) for problem in problems])
+        return SurveyedBatch(plan, served, [(problem.unit, problem.group.path) for problem in problems])
 
     def can_halt(self, problem: UnitProblem, recorded_parts: Container[str]) -> bool:
         """An item that had failed before, or has never had a target, says nothing about a change."""

@@ -32,7 +32,7 @@ from policy.rollout.items import ignore_list, is_on_ignore_list
 from policy.rollout.messages import events, wave_event
 from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from policy.rollout.revision import begin, is_deferred, is_starving
-from policy.rollout.targets import Slot, Waiting, counts, is_withdrawn_in_waves, pending_record, unready_units
+from policy.rollout.targets import Slot, Waiting, affects_wave, is_withdrawn_in_waves, pending_record, unready_units
 from policy.rollout.waves import Fleet
 from policy.tenancy import select
 
@@ -108,7 +108,7 @@ class Waves:
             survey.ignore(survey.ignore_list_for(problems, state.records))
         withdrawn = survey.withdrawn(stored)
         state.put_all({record.key: record for record in withdrawn})
-        progress = survey.with_others(begin(stored, survey.fleet, found, self._requests, superseded=superseded))
+        progress = survey.with_blocked_changes(begin(stored, survey.fleet, found, self._requests, superseded=superseded))
         progress = survey.with_halt(progress, state.records, survey.problems)  # release 0.2.0 stored only the phase
         progress = with_cause(stored, progress, survey.sources, state.parent.generation, self._ctx.clock.now())
         await self._update_baselines(stored, progress)
@@ -325,7 +325,7 @@ class Waves:
             return Evidence(unready)
 
         outdated = (state.records[key] for key in state.records.of((*current, SHARED)) if is_outdated(key))
-        applies = sorted((record.last_apply, record.unit) for record in outdated if counts(record) and record.last_apply)
+        applies = sorted((record.last_apply, record.unit) for record in outdated if affects_wave(record) and record.last_apply)
         return Evidence(unready, {unit: parse_time(time) for time, unit in applies})
 
     async def _read_again(self, progress: Progress) -> dict[str, Problem]:

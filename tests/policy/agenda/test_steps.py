@@ -260,7 +260,7 @@ def written(log):
     "gap",
     [
         {"phase": Phase.COLLECTING},
-        {"unplanned": True},
+        {"urgent_plan_failed": True},
         {"stop": Interrupted()},
         {"running": frozenset({Batch(None)})},
         {"ready": Batch(None)},

@@ -18,7 +18,7 @@ from policy.plan.decide import Decision, Item, Owner, Verb
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
 from policy.rollout.advance import Evidence, advance, passes
-from policy.rollout.findings import Findings, Planned
+from policy.rollout.findings import Findings, SurveyedBatch
 from policy.rollout.progress import Progress, Requests
 from policy.rollout.revision import begin, is_deferred, is_starving
 from policy.rollout.targets import Waiting, unready_units
@@ -110,7 +110,9 @@ class World:
             findings = self._survey(secret := self.kept)
         found = findings.revision(stored, self.findings)
         self.records.update({record.key: record for record in findings.withdrawn(stored)})
-        before = findings.with_others(begin(stored, findings.fleet, found, self.requests, superseded=secret != self.secret))
+        before = findings.with_blocked_changes(
+            begin(stored, findings.fleet, found, self.requests, superseded=secret != self.secret)
+        )
         waiting = Waiting(before, findings.fleet.units, {"solar"}, findings.changing(before), findings.current_groups)
         self._execute(self._planned(secret).plan, waiting)
         after = advance(before, findings.fleet, self._evidence(), self.requests, self.now)
@@ -145,7 +147,7 @@ class World:
         for key in self.records.keys() - decisions.keys():
             decisions[key] = Decision(Item(key, None, None, self.records[key]), Verb.REMOVE, Reason.NOT_WANTED)
         plan = numbered(Plan(OWNER, tuple(decisions[key] for key in sorted(decisions))), self.records)
-        return Planned(plan, {unit: {"stage": LABELS[unit]} for unit in self.units})
+        return SurveyedBatch(plan, {unit: {"stage": LABELS[unit]} for unit in self.units})
 
     def _execute(self, plan, waiting):
         for each in plan.decisions:
