@@ -1,6 +1,6 @@
 """`apply` and `delete` write what the files and the plan say, and nothing that a colleague has changed since."""
 
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from itertools import count
 from pathlib import Path
 from threading import current_thread, main_thread
@@ -9,7 +9,7 @@ from unittest.mock import patch
 import pytest
 import yaml
 
-from apis.problems import Unavailable
+from apis.problems import Stale, Unavailable
 from manager.cli.apply import applying, deleting
 from manager.kube.client import ApiCluster
 from tests.scenario.apply.user import generated, parent_of, permitted
@@ -192,10 +192,12 @@ def at_write(number, before=None):
             if is_chosen and before:
                 before(names)
             names.extend([name] * counts)
-            response = await send(cluster, resource, namespace, name, *arguments, **options)
-            if is_chosen and not before:
-                raise Unavailable("the connection was closed")
-            return response
+            sending = send(cluster, resource, namespace, name, *arguments, **options)
+            if before or not is_chosen:
+                return await sending
+            with suppress(Stale):  # a conflict with the controller's status is a lost response too
+                await sending
+            raise Unavailable("the connection was closed")
 
         return write
 
