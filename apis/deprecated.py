@@ -86,7 +86,8 @@ def _property(cls: type, old: str, path: str) -> property:
 def _add_aliases(cls: Any, paths: dict[str, str]) -> None:
     """Keep the old names of a class's attributes, also as keywords of its constructor."""
     init = cls.__init__
-    keywords = paths.keys() - getattr(getattr(init, "__code__", None), "co_varnames", ())
+    derived = {old for old, path in paths.items() if isinstance(new := getattr(cls, path, None), property) and not new.fset}
+    keywords = paths.keys() - derived - set(getattr(getattr(init, "__code__", None), "co_varnames", ()))
 
     @wraps(init)
     def construct(self: object, *args: Any, **kwargs: Any) -> None:
@@ -104,7 +105,8 @@ def _add_aliases(cls: Any, paths: dict[str, str]) -> None:
                 object.__setattr__(self, first, copy(getattr(self, first)))
             object.__setattr__(self, old, value)
 
-    cls.__init__ = construct
+    if keywords:
+        cls.__init__ = construct
     for old, path in paths.items():
         setattr(cls, old, _property(cls, old, path))
 

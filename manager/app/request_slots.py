@@ -22,10 +22,10 @@ class Flow(NamedTuple):
     @property
     def share(self) -> "Flow":
         """The flows that differ only in their namespace have one share of the slots."""
-        return Flow(self.tenant, self.kind)
+        return Flow(self.tenant, self.kind) if self.namespace else self
 
 
-@dataclass(frozen=True, slots=True, eq=False)
+@dataclass(slots=True, eq=False)
 class RequestSlot:
     """The permission to send one request."""
 
