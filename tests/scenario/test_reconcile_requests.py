@@ -27,12 +27,13 @@ def test_a_request_reads_current_sources_and_rewrites_nothing_else(stage):
     source = stage.create(ref("v1", "Secret", "missing", it.space))
     shown = config_map("shown", {"parent": "x{{ parent.metadata | tojson }}"})
     parent = it.parent("a", group(shown, context=MISSING), rollout={})
+    assert stage.read(parent)["status"][HANDLED] == ""
+    answer(stage, parent, "1")  # the first rendering precedes the parent's finalizer, so the second one differs
     it.manager.idle()
     before, target = stage.read(parent), stage.read(it.at(shown))
-    assert before["status"][HANDLED] == ""
 
     assert answer(stage, parent, "ü\n{{ 1 }}")["status"] == "True"
-    assert stage.read(parent)["status"] | {HANDLED: ""} == before["status"]
+    assert stage.read(parent)["status"] | {HANDLED: "1"} == before["status"]
     assert stage.read(target) == target
     stage.api.delete(source)
     assert "does not exist" in answer(stage, parent, "2")["message"]
