@@ -4,8 +4,11 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
+from math import inf
+from pathlib import Path
 
 from apis.stakater import V2_VERSION
+from manager.render.helm.archives import Archive
 from manager.render.helm.charts import ChartRef, Charts, Release, RepositoryUnreachable
 from tests.support.api import Manifest, eventually, ref
 from tests.support.templates import V2
@@ -75,9 +78,9 @@ class Repository(Charts):
         """The same text, because these charts have no `lookup`."""
         return await self.render(release)
 
-    async def digest(self, release: Release) -> str:
+    async def archive(self, release: Release) -> Archive:
         """The text identifies the archive."""
-        return await self.render(release)
+        return Archive(Path("archive"), await self.render(release), 0, False, inf)
 
     async def check(self, chart: ChartRef) -> None:
         """Fail unless the version is available."""

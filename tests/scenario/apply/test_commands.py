@@ -10,6 +10,7 @@ import yaml
 from apis.meta import REQUEST_RECONCILE, TENANT_LABEL
 from apis.problems import Unavailable
 from manager.client.apply import checks, writes
+from policy.settings import assumed_settings
 from tests.scenario.apply.user import User, generated, parent_of, permitted
 from tests.scenario.test_plan_order import labelled, selecting
 from tests.support.api import eventually, ref
@@ -322,7 +323,8 @@ def test_a_template_whose_permits_leave_no_record_gets_a_warning(stage, admin):
     spec = {"impersonation": {"name": "runner", "namespace": stage.home}, "resources": [{"targets": [A]}]}
     template = ref(VERSION, "GlobalResourcePermitTemplate", stage.name("brief")) | {"spec": spec}
     for default in ("", "90d"):
-        with patch("manager.cli.controller_settings.controller_settings", return_value={"permit_keep_for": default}):
+        published = assumed_settings().with_flags(permit_keep_for=default)
+        with patch("manager.cli.controller_settings.controller_settings", return_value=published):
             assert ("set spec.keepFor" in admin.run("apply --dry-run", template)) == (not default)
 
 

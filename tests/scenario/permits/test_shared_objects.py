@@ -6,7 +6,7 @@ import pytest
 from click.testing import CliRunner
 
 from manager.cli.commands import main
-from manager.reconcile.planning import succession
+from manager.permits.targets import succession
 from policy.kube.timestamps import format_time
 from tests.scenario.permits.actions import expire, given, pass_time, said
 from tests.scenario.permits.test_exceptions import Baseline

@@ -1,12 +1,15 @@
 """Several API groups, served by separate processes or by one process."""
 
 import asyncio
+from math import inf
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from apis.intent import Family
 from apis.kind import parents
+from manager.render.helm.archives import Archive
 from manager.render.helm.charts import Charts
 from tests.support.api import eventually, ref
 from tests.support.ownership import hold_of
@@ -54,8 +57,8 @@ class Stuck(Charts):
         super().__init__()
         self.asked = 0
 
-    async def digest(self, *_: Any) -> str:
-        return "archive"
+    async def archive(self, *_: Any) -> Archive:
+        return Archive(Path("archive"), "archive", 0, False, inf)
 
     async def render_anew(self, *_: Any, **__: Any) -> str:
         self.asked += 1
