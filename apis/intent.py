@@ -277,6 +277,11 @@ class Identity:
         """Its user name in RBAC."""
         return f"system:serviceaccount:{self.namespace}:{self.name}"
 
+    @property
+    def groups(self) -> tuple[str, str]:
+        """Its groups in RBAC, except the group of all authenticated users."""
+        return "system:serviceaccounts", f"system:serviceaccounts:{self.namespace}"
+
 
 CALLER = Identity("", "")
 """No ServiceAccount: the Python library uses its caller's credentials."""

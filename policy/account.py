@@ -10,6 +10,8 @@ from apis.problems import Blocked
 from apis.reasons import Reason
 from apis.values import value_class
 
+AUTHENTICATED = "system:authenticated"
+
 
 @value_class
 class Accounts:
@@ -121,6 +123,12 @@ def exposure(subject: Parent, owners: Mapping[str, str]) -> str:
         f"ServiceAccount {named.namespace}/{named.name} is in a namespace of Tenant {owners[named.namespace]}, whose users can "
         f"use its permissions: remove {field_path} and run `copyhold apply`, which creates one in {ACCOUNTS_NAMESPACE}"
     )
+
+
+def groups_of(user: str) -> list[str]:
+    """The groups that every request of this user has. The API server adds none to a SubjectAccessReview."""
+    account = account_of(user)
+    return [AUTHENTICATED, *(account.groups if account else ())]
 
 
 def account_of(user: str) -> Identity | None:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from apis.problems import Forbidden, Gone, Problem
+from apis.problems import Problem
 from apis.values import value_class
 from manager.cli.common import (
     Progress,
@@ -131,13 +131,14 @@ def uninstall(
     async def work() -> int:
         from manager.client.install.hook import stays_installed
         from manager.client.install.uninstall import check_crds_unused
+        from manager.kube.published_settings import installed_namespace
 
         clock = ServerTime(lambda: datetime.now(UTC), monotonic)
         async with connect(kubeconfig, context, heard=clock.heard) as cluster, _as_hook(cluster, namespace, hook_job):
             if hook_job and await stays_installed(cluster, namespace, hook_job, say_warning):
                 click.echo("nothing changed: Argo CD deletes the Application without cascade, so Copyhold stays installed")
                 return 0
-            home = namespace if is_given or hook_job else await _installed_in(cluster) or namespace
+            home = namespace if is_given or hook_job else await installed_namespace(cluster) or namespace
             run = _Uninstall(cluster, mode, home, families, deployment, timeout, clock, keep_permits, yes)
             if crds:
                 await check_crds_unused(cluster)
@@ -152,16 +153,6 @@ def uninstall(
             return await (run.keep_parents() if mode == KEEP_PARENTS else run.delete_parents(crds=crds))
 
     return in_loop(work())
-
-
-async def _installed_in(cluster: ApiCluster) -> str:
-    """The controller's namespace according to its ClusterRoleBinding, or "" if that is unknown."""
-    from manager.kube.published_settings import controller_namespace, read_binding
-
-    try:
-        return controller_namespace(await read_binding(cluster))
-    except (Gone, Forbidden):  # the roles are deleted already, or are from before the binding existed
-        return ""
 
 
 @asynccontextmanager

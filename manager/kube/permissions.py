@@ -3,6 +3,7 @@
 from apis.intent import Identity
 from apis.meta import Manifest
 from manager.kube.interfaces import Cluster, Resource
+from policy.account import groups_of
 
 REVIEW = Resource("authorization.k8s.io", "v1", "SelfSubjectAccessReview", "selfsubjectaccessreviews", namespaced=False)
 REVIEWS = Resource("authorization.k8s.io", "v1", "SubjectAccessReview", "subjectaccessreviews", namespaced=False)
@@ -21,8 +22,7 @@ async def is_allowed_for(cluster: Cluster, account: Identity, attributes: Manife
 
 async def review_for(cluster: Cluster, account: Identity, attributes: Manifest) -> Manifest:
     """The status of a SubjectAccessReview for a ServiceAccount. RBAC never sets `denied` in it."""
-    groups = ["system:authenticated", "system:serviceaccounts", f"system:serviceaccounts:{account.namespace}"]
-    spec = {"user": account.user, "groups": groups, "resourceAttributes": attributes}
+    spec = {"user": account.user, "groups": groups_of(account.user), "resourceAttributes": attributes}
     return await review_status(cluster, spec)
 
 

@@ -45,11 +45,20 @@ async def read_settings(reader: ClusterReader, namespace: str) -> list[Published
     return list((await read_entries(reader, namespace)).values())
 
 
+async def installed_namespace(reader: ClusterReader) -> str:
+    """The controller's namespace according to its ClusterRoleBinding, or "" if that is unknown."""
+    try:
+        return controller_namespace(await read_binding(reader))
+    except (Forbidden, Gone):  # the roles are deleted already, or are from before the binding existed
+        return ""
+
+
 async def known_settings(reader: ClusterReader) -> tuple[str, Mapping[str, Any]]:
     """The controller's namespace, and its settings by name. Where they are unknown: the default namespace, and no settings."""
-    namespace = Accounts().manager_namespace
+    namespace = await installed_namespace(reader)
+    if not namespace:
+        return Accounts().manager_namespace, {}
     try:
-        namespace = controller_namespace(await read_binding(reader))
         return namespace, combine(await read_settings(reader, namespace)).values
     except (Forbidden, Gone, Invalid):
         return namespace, {}

@@ -49,6 +49,11 @@ def has_values(key: Key) -> bool:
     return not key.group and key.kind in ("ConfigMap", "Secret")
 
 
+def is_generated(key: Key, *, has_condition: bool) -> bool:
+    """Whether a target may have values that were rendered only once, such as a password."""
+    return has_condition and has_values(key)
+
+
 def has_data(record: Record | None) -> bool:
     """Whether the deletion of a target may lose something that its manifest cannot bring back."""
     return record is not None and (record.generated or not is_stateless(record.key))

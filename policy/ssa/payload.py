@@ -36,7 +36,7 @@ from apis.meta import (
 from apis.record import SHARED_SOURCES
 from apis.values import value_class
 from policy.kube.cluster_objects import belongs_to_cluster
-from policy.kube.contents import STORAGE_KINDS, has_values, is_stateless
+from policy.kube.contents import STORAGE_KINDS, is_generated, is_stateless
 from policy.kube.nulls import without_nulls
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.ssa.lineage import NO_LINEAGE, Lineage, as_merged, format_lineage, queries_among
@@ -156,7 +156,7 @@ class Desired:
     @property
     def generated(self) -> bool:
         """`Record.generated`."""
-        return self.policy.condition is not None and has_values(self.key)
+        return is_generated(self.key, has_condition=self.policy.condition is not None)
 
     @property
     def basis(self) -> str:

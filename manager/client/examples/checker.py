@@ -9,6 +9,7 @@ from manager.client.examples.diff import difference, field, fingerprint, format_
 from manager.client.examples.script import ConditionIs, Expect, Impersonate, ObjectRef, Owners, Permission, PhaseIs, Value
 from manager.kube.dynamic import DynamicClient
 from manager.permits.status import phase_of, status_of
+from policy.account import AUTHENTICATED, groups_of
 from policy.kube.conditions import ready_of
 from policy.permits.audit.trail import end_entry
 
@@ -148,11 +149,8 @@ def _review(right: Permission) -> Manifest:
 
 
 def _groups_of(person: Impersonate) -> list[str]:
-    """The groups that the API server gives to a request of this user. It adds none to a SubjectAccessReview."""
-    prefix, _, account = person.user.partition("system:serviceaccount:")
-    is_account = bool(account) and not prefix
-    implied = ["system:serviceaccounts", f"system:serviceaccounts:{account.partition(':')[0]}"] if is_account else []
-    return [*(person.groups or implied), "system:authenticated"]
+    """The groups of an impersonated user. Named groups replace those of a ServiceAccount."""
+    return [*person.groups, AUTHENTICATED] if person.groups else groups_of(person.user)
 
 
 def _matches(key: str, wanted: str, found: Any) -> bool:

@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterator
 from typing import Any, Final
 
+from apis.intent import Identity
 from apis.meta import GROUP, RBAC, Manifest, Ref
 from apis.values import value_class
 from policy.kube.jobs import JOB
@@ -76,7 +77,7 @@ class IndirectGrant:
 
         `system:authenticated` is excluded, because every user already has its permissions.
         """
-        groups = ("system:serviceaccounts", f"system:serviceaccounts:{self.namespace}")
+        groups = Identity(self.namespace, self.name).groups
         return frozenset({self.subject, *(f"Group/{group}" for group in groups)})
 
 

@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 from apis.copyhold.permitstatus import Phase
 from apis.intent import Deletion
 from apis.meta import Key, Manifest, Ref, text_at
-from policy.kube.contents import has_values, is_stateless
+from policy.kube.contents import is_generated, is_stateless
 from policy.kube.timestamps import parse_time
 from policy.permits.approval.actors import requester_of, same
 from policy.permits.audit.trail import end_entry
@@ -50,8 +50,12 @@ def data_keys(status: Manifest) -> list[Key]:
     """The targets of a permit that may contain data, and that its policy deletes at the end."""
     groups = (status.get("request") or {}).get("resources") or ()
     removed = (group for group in groups if text_at(group, "policy", "deletion") != Deletion.ORPHAN)
-    targets = ((Ref.of(target).key, group) for group in removed for target in group.get("targets") or ())
-    return [key for key, group in targets if not is_stateless(key) or (has_values(key) and text_at(group, "policy", "condition"))]
+    targets = (
+        (Ref.of(target).key, bool(text_at(group, "policy", "condition")))
+        for group in removed
+        for target in group.get("targets") or ()
+    )
+    return [key for key, has_condition in targets if not is_stateless(key) or is_generated(key, has_condition=has_condition)]
 
 
 def replacement_warnings(status: Manifest) -> list[str]:

@@ -6,6 +6,7 @@ from apis.intent import Deletion, Identity
 from apis.meta import Manifest, text_at
 from apis.problems import Blocked, Invalid, Rejected
 from apis.reasons import Reason
+from policy.account import groups_of
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.kube.contents import is_binding, is_stateless, keeps_claims
 from policy.plan.decision import Decision, Owner
@@ -29,8 +30,8 @@ def changes_role(decision: Decision, owner: Owner, problem: Rejected) -> bool:
 def check_not_needed(decision: Decision, owner: Owner, binding: Manifest) -> None:
     """Raise Invalid if the binding covers the parent's ServiceAccount, which might be unable to create the new one."""
     namespace, _, name = owner.account.partition("/")
-    groups = ("system:authenticated", "system:serviceaccounts", f"system:serviceaccounts:{namespace}")
-    own = {("User", Identity(namespace, name).user), *(("Group", group) for group in groups)}
+    user = Identity(namespace, name).user
+    own = {("User", user), *(("Group", group) for group in groups_of(user))}
     if any(_principal(subject, decision.key.namespace) in own for subject in binding.get("subjects") or ()):
         cause = f"roleRef cannot be changed, and ServiceAccount {owner.account} may need this binding to create the new one"
         raise Invalid(Reason.INVALID, f"{cause}: give the target another name")
