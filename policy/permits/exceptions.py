@@ -72,6 +72,12 @@ def lost_values(row: Manifest) -> list[str]:
     return [f"{path} does not get its present value back at the end" for path in lost]
 
 
+def needs_controller(row: Manifest) -> bool:
+    """Whether a row of a preview overrides a field that the controller puts back."""
+    lost = lost_values(row)
+    return bool(row.get("overrides")) and (not lost or len(lost) < len(row["taken"]))
+
+
 def changed_fields(status: Manifest) -> list[str]:
     """One text for each field that a permit sets on an existing object, with the values that its preview and snapshot have."""
     targets = {Ref.of(target).key: target for group in status["request"]["resources"] for target in group["targets"]}

@@ -37,7 +37,7 @@ class TransitionReason(StrEnum):
     GRANTS_CHANGED = "GrantsChanged"  # the permissions differ from the approved ones
     APPROVAL_RULES_CHANGED = "ApprovalRulesChanged"  # the approvals do not satisfy the current template
     GRANTS_WIDENED = "GrantsWidened"  # a role has gained permissions while the permit is Active
-    REVOCATION_INCOMPLETE = "RevocationIncomplete"  # targets still exist after the end
+    REVOCATION_INCOMPLETE = "RevocationIncomplete"  # targets are not revoked after the end
     REVOCATION_COMPLETED = "RevocationCompleted"  # those targets are revoked now
     ACCESS_MAY_REMAIN = "AccessMayRemain"  # objects from the time of the permit can grant access
     SEARCH_INCOMPLETE = "SearchIncomplete"  # no such object was found, but a list has failed

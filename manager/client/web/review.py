@@ -32,7 +32,7 @@ from manager.permits.status import (
 )
 from policy.kube.conditions import ready_of
 from policy.permits.approval.terms import TOO_LONG
-from policy.permits.exceptions import NEEDS_CONTROLLER, lost_values
+from policy.permits.exceptions import NEEDS_CONTROLLER, lost_values, needs_controller
 from policy.permits.permissions.access import access_of
 from policy.permits.permissions.overlap import overlap_warnings
 from policy.permits.permissions.roles import subject
@@ -124,7 +124,8 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         requester=requester,
         sessions=session_warning(status),
         replacements=replacement_warnings(status),
-        needs_controller=NEEDS_CONTROLLER,
+        needs_controller=needs_controller,
+        controller_note=NEEDS_CONTROLLER,
         lost_values=lost_values,
         preview=await preview(viewer, permit),
         shown_status=without_timers(status),

@@ -335,7 +335,7 @@ class _Reconcile:
     def _with_revocation_result(self, status: Manifest) -> Manifest:
         now = self.ctx.clock.now()
         if self._has_targets():
-            message = f"the permit has ended, but these targets still exist: {describe_remaining(self.state.records)}"
+            message = f"the permit has ended, but these targets are not revoked yet: {describe_remaining(self.state.records)}"
             return with_ready(status, now, "False", Reason.REVOCATION_INCOMPLETE, message)
         if is_open(status):
             return with_ready(status, now, *CLOSING)

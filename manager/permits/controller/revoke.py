@@ -158,7 +158,7 @@ async def empty(cluster: Cluster, record: Record, owner: Owner) -> None:
 
 
 def describe_remaining(records: dict[Key, Record]) -> str:
-    """Describe the targets that still exist after the permit has ended. Returns "" if there are none."""
+    """Describe the targets that are not revoked after the permit has ended. Returns "" if there are none."""
     there = {key: record for key, record in records.items() if not record.gone}
     shown = [f"{key} ({record.reason}{f': {record.message}' if record.message else ''})" for key, record in there.items()]
     return "; ".join(shown[:3]) + (f" and {len(shown) - 3} more" if len(shown) > 3 else "")

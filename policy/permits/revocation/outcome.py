@@ -33,10 +33,10 @@ def announceable(status: Manifest) -> int:
 
 
 def overdue_entry(status: Manifest, targets: str, now: datetime) -> Transition | None:
-    """The entry for targets that still exist, if it is due."""
+    """The entry for targets that are not revoked, if it is due."""
     if not _lacks_outcome(status) or now < parse_time(_last(status)["timestamp"]) + REVOCATION_GRACE:
         return None
-    return _entry(TransitionReason.REVOCATION_INCOMPLETE, f"these targets still exist: {shorten(targets, 1500, str)}")
+    return _entry(TransitionReason.REVOCATION_INCOMPLETE, f"these targets are not revoked yet: {shorten(targets, 1500, str)}")
 
 
 def with_findings(overdue: Transition, remains: Manifest) -> Transition:

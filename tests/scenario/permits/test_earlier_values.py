@@ -5,7 +5,7 @@ from itertools import count
 import pytest
 
 from apis.meta import OVERRIDDEN_PREFIX
-from policy.permits.exceptions import lost_values
+from policy.permits.exceptions import lost_values, needs_controller
 from policy.ssa.origin import PERMIT_MANAGER
 from policy.ssa.ownership import entry_of
 from tests.scenario.permits.actions import expire, given, pass_time, said
@@ -123,6 +123,8 @@ def test_a_claim_keeps_its_size_and_gets_its_other_values_back(permits, writer):
     permit = given(permits, offer(permits, larger))
     (row,) = stage.read(permit)["status"]["preview"]
     assert lost_values(row) == [".spec.resources.requests.storage does not get its present value back at the end"]
+    assert needs_controller(row)  # for the label
+    assert not needs_controller(row | {"taken": [".spec.resources.requests.storage"]})
     expire(permits, permit)
     live = stage.read(volume)
     assert (live["metadata"]["labels"]["backup"], live["spec"]["resources"]["requests"]) == ("on", {"storage": "2Gi"})
