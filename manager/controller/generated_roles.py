@@ -6,7 +6,7 @@
 | has the annotation `ENDS_WITH_PARENT` | after its parent; for a template, also after the targets of its permits |
 | is deleted | after `GRACE`, or after its parent if that is deleted too; a prune role also after the targets that need it |
 
-Of a permit template, only the prune roles outlive their deletion. They stay until its permits have released their targets.
+Of a permit template, only the prune roles outlive their deletion. They stay until its permits have revoked their targets.
 """
 
 import asyncio

@@ -78,7 +78,7 @@ class PruneRoleChecks:
         return any(needs_old_role(record, old, current) for record in records)
 
     async def waiting_runners(self, key: Key, template: Key) -> set[str]:
-        """The runners that need a template's prune role or binding to release a target. Raises the problems of reading."""
+        """The runners that need a template's prune role or binding to revoke a target. Raises the problems of reading."""
         if not is_prune_role(key) or not (records := await self._records(template, key.namespace)):
             return set()
         granted = await self._permissions([key])

@@ -19,7 +19,7 @@ from policy.kube.jobs import JOB
 from policy.kube.lists import is_list
 from policy.plan.bind_roles import BIND_ROLES
 from policy.plan.messages.failures import some
-from policy.rbac.permissions import BINDINGS, ROLES, WRITE, GroupKind, Permission
+from policy.rbac.permissions import BINDINGS, PRUNING, ROLES, WRITE, GroupKind, Permission
 from policy.rbac.placeholders import UNKNOWN, is_fixed, placeholder
 from policy.tenancy import fixed_names
 
@@ -88,7 +88,7 @@ class Needs:
     resources: set[tuple[str, str]] = field(default_factory=set)
     warnings: list[str] = field(default_factory=list)
     gaps: list[str] = field(default_factory=list)  # those of the warnings that make the parent fail without other roles
-    releasing: set[Permission] = field(default_factory=set)  # those that release merged objects other than roles and bindings
+    releasing: set[Permission] = field(default_factory=set)  # those that revoke targets other than roles and bindings
 
 
 def targets_of(group: Group) -> Iterator[Manifest]:
@@ -221,8 +221,7 @@ class _Collector:
         if target.kind == _NAMESPACE and target.name in _OWN_NAMESPACE:  # it exists, so it can only be adopted
             names, unused = units, {"create", "delete"}
         self._use(target.kind, target.namespaces, names, set(WRITE) - unused)
-        if target.policy.creation is Creation.MERGE:
-            self._add_release(target.kind, self.resources[target.kind].plural, target.namespaces, names)
+        self._add_release(target.kind, self.resources[target.kind].plural, target.namespaces, names, set(PRUNING) - unused)
         if target.policy.recreate and "delete" not in unused:  # its dry run is a POST, which has no name
             self._use(target.kind, target.namespaces, [""], ["create"])
         if self.outline.fail_safe and self.resources[target.kind].namespaced:
@@ -241,9 +240,11 @@ class _Collector:
                 target.place, f"a {kind.kind} is a parent itself, and the permissions for its targets are missing: {remedy}"
             )
 
-    def _add_release(self, kind: GroupKind, plural: str, namespaces: Iterable[str], names: Iterable[str]) -> None:
-        if kind not in ROLES | BINDINGS:  # the controller may patch these itself
-            self.found.releasing.update(map(Permission._make, product(namespaces, [kind[0]], [plural], names, ("get", "patch"))))
+    def _add_release(
+        self, kind: GroupKind, plural: str, namespaces: Iterable[str], names: Iterable[str], verbs: Iterable[str]
+    ) -> None:
+        if kind not in ROLES | BINDINGS:  # the controller may revoke these itself
+            self.found.releasing.update(map(Permission._make, product(namespaces, [kind[0]], [plural], names, verbs)))
 
     def _add_assignment(self, namespace: _Target) -> None:
         """Add the permission to label a Namespace for a Tenant, unless a tenant could choose that Tenant."""
@@ -335,12 +336,12 @@ class _Collector:
         for record in (record for record in self.outline.records if record.resource):
             group, kind, namespace, name = record.key
             released = record.policy.deletion is Deletion.ORPHAN or not (record.created or record.pending)
-            verbs = WRITE if self.incomplete else ("get", "patch") if released else ("get", "patch", "delete")
+            removing = ("get", "patch") if released else PRUNING
+            verbs = WRITE if self.incomplete else removing
             missing = [verb for verb in verbs if not Permission(namespace, group, record.resource, name, verb).is_among(planned)]
             self._grant(EVERYWHERE if anywhere else [namespace], group, record.resource, [name], missing)
             self.found.resources.add((group, record.resource))
-            if not (record.created or record.pending):
-                self._add_release((group, kind), record.resource, [namespace], [name])
+            self._add_release((group, kind), record.resource, [namespace], [name], removing)
             if "patch" in missing and (group, kind) in ROLES | BINDINGS and (self.incomplete or (released and record.uid)):
                 self._warn("status", f"to change {kind} {name}, the ServiceAccount needs the permissions in it: {_BY_HAND}")
 

@@ -9,6 +9,7 @@ from apis.meta import GROUP, RBAC, Manifest, text_at
 
 READ = ("get", "list")
 WRITE = ("get", "create", "patch", "delete")
+PRUNING = ("get", "patch", "delete")
 
 GroupKind = tuple[str, str]
 

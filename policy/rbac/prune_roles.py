@@ -1,7 +1,7 @@
 """The role with which a parent prunes a target after an edit has narrowed its generated role.
 
 Its name has a digest of its content, so an edit replaces it. The old role stays only for the targets that need it.
-That of a permit template only releases the objects that its permits have not created.
+That of a permit template leaves out roles and bindings, which the controller may revoke itself.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -12,20 +12,18 @@ from apis.record import Record
 from policy.plan.changes import withdrawal
 from policy.plan.messages.failures import some
 from policy.rbac.generated import FINALIZER, PRUNE, split_name
-from policy.rbac.permissions import Permission, annotated, binding, rbac_object
+from policy.rbac.permissions import PRUNING, Permission, annotated, binding, rbac_object
 from policy.ssa.payload import digest_of
 from policy.tenancy import terminating
 
 PRUNE_ROLE = f"{GROUP}/prune-role"
 """The annotation in which the binding of a Role names its current prune role."""
 
-_VERBS = ("get", "patch", "delete")
-
 
 def prune_rules(rules: Iterable[Manifest]) -> list[Manifest]:
     """The part of these rules that prunes targets."""
     writing = (rule for rule in rules if "resources" in rule and {"patch", "delete"}.intersection(rule["verbs"]))
-    return [rule | {"verbs": [verb for verb in rule["verbs"] if verb in _VERBS]} for rule in writing]
+    return [rule | {"verbs": [verb for verb in rule["verbs"] if verb in PRUNING]} for rule in writing]
 
 
 def with_prune_roles(objects: Iterable[Manifest], account: Identity, only: list[Manifest] | None = None) -> Iterator[Manifest]:
@@ -89,8 +87,8 @@ def needs_old_role(record: Record, old: Collection[Permission], current: Collect
 
 
 def awaits_release(record: Record, granted: Collection[Permission]) -> bool:
-    """Whether a permit still has to release an object that it did not create, and needs these permissions for that."""
-    return _may_exist(record) and not record.created and _change(record).is_among(granted)
+    """Whether a permit still has to revoke a target, and needs these permissions for that."""
+    return _may_exist(record) and _change(record).is_among(granted)
 
 
 def _change(record: Record) -> Permission:

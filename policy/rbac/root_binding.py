@@ -100,6 +100,11 @@ def _lists_roles(root: Manifest) -> bool:
     return ROLE_LIST in (root["metadata"].get("annotations") or {}) and not root["metadata"].get("namespace")
 
 
+def lists_prune_role(root: Manifest) -> bool:
+    """Whether the output for a cluster-scoped parent or template has a prune role."""
+    return f"/{PRUNE}" in text_at(root, "metadata", "annotations", ROLE_LIST)
+
+
 def listed_namespaces(root: Manifest) -> set[str]:
     """The namespaces in which a root binding that `has_list` has recorded objects."""
     text = text_at(root, "metadata", "annotations", ROLE_LIST if _lists_roles(root) else ROLE_NAMESPACES)

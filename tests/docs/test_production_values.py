@@ -75,7 +75,12 @@ def test_the_controller_ends_an_exception_without_its_runner_and_changes_no_othe
         eventually(lambda: state() == ("restricted", "10", 404))
 
         attacker = api.as_user(controller)
-        for each in (space, quota, deny):
+        settings_map = ref("v1", "ConfigMap", "copyhold-settings", "shop")
+        api.create(settings_map).expect(201)
+        for each in (space, quota, deny, runner, settings_map):
             refusal = attacker.merge_patch(each, {"metadata": {"labels": {"parent.copyhold.dev/x": "adopted"}}}).expect(403)
             assert "copyhold-controller-targets" in refusal.body["message"]
         assert "copyhold-controller-targets" in attacker.delete(deny).expect(403).body["message"]
+        for name in ("copyhold-settings", "copyhold-permit-keys"):
+            own = api.get(ref("v1", "ConfigMap", name, NAMESPACE)).body
+            attacker.merge_patch(own, {"metadata": {"labels": {"checked": "true"}}}).expect(200)

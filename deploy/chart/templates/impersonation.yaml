@@ -86,17 +86,22 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     resourceRules:
-    - apiGroups: [""]
+    {{- $role := include "copyhold.objects" (list $ "manager/role-permits.yaml") | fromJsonArray | first }}
+    {{- range rest $role.rules }}
+    {{- if not (has "bind" .verbs) }}
+    - apiGroups: {{ toJson .apiGroups }}
       apiVersions: ["*"]
-      operations: [UPDATE]
-      resources: [limitranges, namespaces, resourcequotas]
-    - apiGroups: [networking.k8s.io]
-      apiVersions: ["*"]
-      operations: [UPDATE, DELETE]
-      resources: [networkpolicies]
+      operations: [UPDATE{{ if has "delete" .verbs }}, DELETE{{ end }}]
+      resources: {{ toJson .resources }}
+    {{- end }}
+    {{- end }}
   matchConditions:
   - name: by-the-controller
     expression: request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:{{ $self }}'
+  - name: not-its-own-configmaps
+    expression: >-
+      !(request.resource.resource == 'configmaps' && request.namespace == '{{ .Release.Namespace }}'
+      && request.name in ['copyhold-permit-keys', 'copyhold-settings'])
   validations:
   - expression: oldObject.metadata.?labels.orValue({}).exists(key, key.startsWith('parent.copyhold.dev/'))
     message: the Copyhold controller may change only the objects that a parent or a permit manages

@@ -10,16 +10,18 @@ from time import monotonic
 
 import structlog
 
+from apis.kind import Parent
 from apis.meta import Manifest
-from apis.problems import Problem
+from apis.problems import Blocked, Problem
 from apis.reasons import Reason
 from manager.common.pacing import paced
 from manager.controller.cache import Cache
 from manager.controller.status_loop import StatusLoop
+from manager.dryrun.template_outline import outlined
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
-from manager.kube.permissions import review_status
-from manager.kube.resources import QUOTAS
+from manager.kube.permissions import is_allowed, review_status
+from manager.kube.resources import QUOTAS, RBAC_RESOURCES
 from manager.permits.controller.runners import Runners
 from manager.permits.validation.template import GLOBAL, KINDS, selects
 from policy.permits.phases.schedule import UNDECIDED
@@ -27,10 +29,14 @@ from policy.permits.templates.template_warnings import (
     WARNINGS,
     identity_of,
     job_shortage,
+    prune_role_warning,
     quota_warning,
     review_permissions,
     reviewer_warning,
+    revocation_verbs,
 )
+from policy.rbac.generated import role_name
+from policy.rbac.root_binding import lists_prune_role
 
 log = structlog.get_logger("copyhold")
 
@@ -86,6 +92,7 @@ class TemplateChecks(StatusLoop[str]):
             await self._runners.recheck(key, older_than=PERIOD / 2)
             self._store(key, Reason.REVIEWER_ROLE_MISSING, await self._check_approvers(manifest))
             self._store(key, Reason.JOB_QUOTA_LOW, await self._check_quotas(manifest))
+            self._store(key, Reason.PRUNE_ROLE_MISSING, await self._check_revocation(manifest))
         except Problem as problem:
             log.warning("template not checked", template=KINDS[manifest["kind"]].title(manifest), message=str(problem))
 
@@ -130,6 +137,28 @@ class TemplateChecks(StatusLoop[str]):
             self._shortages = {quota["metadata"]["namespace"]: text async for quota in quotas if (text := job_shortage(quota))}
             self._shortages_expire = monotonic() + PERIOD / 2
         return quota_warning(template, await self._namespaces(template), self._shortages)
+
+    async def _check_revocation(self, template: Manifest) -> str:
+        """A local template does not restrict its tenant, and with `failSafe` Kubernetes ends the access."""
+        if template["kind"] != GLOBAL or template["spec"].get("failSafe"):
+            return ""
+        subject = Parent(KINDS[GLOBAL], template)
+        written = subject.kind.parse(template).spec.resources
+        needed = revocation_verbs(outlined(group.lower(position)) for position, group in enumerate(written))
+        lacking = {kind for api_version, kind, verb in needed if not await self._may_itself(api_version, kind, verb)}
+        if not lacking:
+            return ""
+        root = await self._cluster.get(RBAC_RESOURCES["ClusterRoleBinding"], "", role_name(subject), metadata=True)
+        if root is not None and lists_prune_role(root):
+            return ""
+        return prune_role_warning(subject.kind.argument(template), lacking)
+
+    async def _may_itself(self, api_version: str, kind: str, verb: str) -> bool:
+        try:
+            resource = await self._cluster.resource(api_version, kind)
+        except Blocked:  # its CRD is not installed yet
+            return False
+        return await is_allowed(self._cluster, {"verb": verb, "group": resource.group, "resource": resource.plural})
 
     async def _namespaces(self, template: Manifest) -> list[str]:
         if template["kind"] != GLOBAL:

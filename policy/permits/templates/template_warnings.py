@@ -1,15 +1,20 @@
-"""What can stop the permits of a Ready template: approvers who may not review, and a quota that has no room for a timer."""
+"""What can stop the permits of a Ready template, or their end: missing roles, and a quota that has no room for a timer."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from apis.copyhold.resourcepermit import REVIEW, TemplateKind
 from apis.copyhold.subject import SubjectKind
+from apis.intent import Creation, Deletion, Group
 from apis.meta import GROUP, Manifest, text_at
 from apis.reasons import Reason
+from policy.account import AUTHENTICATED, groups_of
 from policy.kube import quantity
 from policy.permits.notifications.summary import joined
+from policy.plan.messages.denials import see_rbac
+from policy.rbac.needs import target_kind, targets_of
+from policy.rbac.permissions import BINDINGS, ROLES
 
-WARNINGS = (Reason.REVIEWER_ROLE_MISSING, Reason.JOB_QUOTA_LOW, Reason.ACCOUNT_EXPOSED)
+WARNINGS = (Reason.REVIEWER_ROLE_MISSING, Reason.JOB_QUOTA_LOW, Reason.ACCOUNT_EXPOSED, Reason.PRUNE_ROLE_MISSING)
 """The types of the conditions that a template has while the warning applies."""
 
 _JOBS = "count/jobs.batch"
@@ -19,13 +24,9 @@ _SPARE_SHARE = 0.1
 
 def identity_of(approver: Manifest) -> Manifest:
     """The subject of a SubjectAccessReview. Kubernetes does not know the groups of a user, or the members of a group."""
-    name, groups = approver["name"], ["system:authenticated"]
     if approver["kind"] == SubjectKind.GROUP:
-        return {"groups": [name, *groups]}
-    if approver["kind"] == SubjectKind.SERVICE_ACCOUNT:
-        namespace = name.removeprefix("system:serviceaccount:").partition(":")[0]
-        groups += ["system:serviceaccounts", f"system:serviceaccounts:{namespace}"]
-    return {"user": name, "groups": groups}
+        return {"groups": [approver["name"], AUTHENTICATED]}
+    return {"user": approver["name"], "groups": groups_of(approver["name"])}
 
 
 def review_permissions(template: Manifest, namespace: str) -> list[Manifest]:
@@ -75,4 +76,24 @@ def quota_warning(template: Manifest, namespaces: Sequence[str], shortages: Mapp
     return (
         f"spec.failSafe: a permit fails without room for its Job, and {_JOBS} is nearly or fully used in {joined(quotas, 600)}: "
         "raise the quota, or remove failSafe"
+    )
+
+
+def revocation_verbs(groups: Iterable[Group]) -> set[tuple[str, str, str]]:
+    """The apiVersion and the kind of each target except roles and bindings, with the verb that revokes it."""
+    found = set()
+    for group in groups:
+        is_deleted = group.policy.creation is Creation.OWNER and group.policy.deletion is not Deletion.ORPHAN
+        for target in targets_of(group):
+            if target_kind(target) not in {None, *ROLES, *BINDINGS}:
+                found.add((target["apiVersion"], target["kind"], "delete" if is_deleted else "patch"))
+    return found
+
+
+def prune_role_warning(argument: str, kinds: Iterable[str]) -> str:
+    """The message for the kinds that only the runner may revoke. `argument` names the template in a command."""
+    return (
+        f"spec.impersonation: if the role of the ServiceAccount is deleted during a permit, its targets of kind "
+        f"{joined(sorted(kinds), 600)} stay after the end: add the kinds to the chart value permits.kinds, "
+        f"or apply generated roles{see_rbac(argument)}"
     )

@@ -326,3 +326,11 @@ def test_the_watched_resources_are_those_of_the_shipped_roles() -> None:
     rules = [rule for _, each in parse("roles", text) for rule in each.get("rules", ())]
     shipped = {(rule["apiGroups"][0], plural) for rule in rules for plural in rule["resources"]}
     assert shipped == {(group, plural) for group, plurals in WATCHED.items() for plural in plurals.split()}
+
+
+def test_the_controller_may_put_back_the_values_of_each_watched_kind_except_secrets() -> None:
+    text = (Path(__file__).parents[3] / "deploy/manager/role-permits.yaml").read_text()
+    role = next(each for _, each in parse("roles", text))
+    patched = {(rule["apiGroups"][0], name) for rule in role["rules"] if "patch" in rule["verbs"] for name in rule["resources"]}
+    watched = {(group, plural) for group, plurals in WATCHED.items() for plural in plurals.split()}
+    assert patched == watched - {("", "secrets")}

@@ -39,8 +39,8 @@ class HandWritten:
         self.permits, stage = permits, permits.stage
         self.runner = stage.service_account("weak")
         kinds, verbs = ["resourcequotas", "configmaps", "podtemplates"], ["get", "create", "patch", "delete"]
-        kinds += ["limitranges", "namespaces", "networkpolicies"]
-        stage.grant(self.runner, [{"apiGroups": ["", "networking.k8s.io"], "resources": kinds, "verbs": verbs}])
+        kinds += ["limitranges", "namespaces", "networkpolicies", "deployments"]
+        stage.grant(self.runner, [{"apiGroups": ["", "apps", "networking.k8s.io"], "resources": kinds, "verbs": verbs}])
         self.binding = stage.made[-1]
         account = {"name": "weak"} | ({} if local else {"namespace": permits.home})
         make = permits.template if local else permits.global_template
@@ -161,7 +161,11 @@ def test_the_controller_ends_an_exception_on_the_objects_of_helm(permits):
     def objects(level, pods, cpu, types):
         limit = {"limits": [{"type": "Pod", "max": {"cpu": cpu}}]}
         policy = {"podSelector": {}, "policyTypes": types}
+        pod = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web", "image": "web"}]}}
+        workload = {"replicas": int(cpu) + 2, "selector": {"matchLabels": {"app": "web"}}, "template": pod}
         return [
+            ref("apps/v1", "Deployment", "web", permits.home) | {"spec": workload},
+            ref("v1", "ConfigMap", "settings", permits.home) | {"data": {"level": level}},
             ref("v1", "Namespace", permits.home) | {"metadata": {"name": permits.home, "labels": {ENFORCE: level}}},
             quota(permits.home, pods=pods),
             ref("v1", "LimitRange", "pods", permits.home) | {"spec": limit},
@@ -169,7 +173,7 @@ def test_the_controller_ends_an_exception_on_the_objects_of_helm(permits):
         ]
 
     def content():
-        return [(live["metadata"].get("labels"), live["spec"]) for live in map(stage.read, strict)]
+        return [(live["metadata"].get("labels"), live.get("spec"), live.get("data")) for live in map(stage.read, strict)]
 
     stage = permits.stage
     strict = objects("restricted", "10", "1", ["Ingress", "Egress"])
@@ -241,9 +245,10 @@ class Folder:
 
         self.runner = Identity(home or permits.home, "generated")
         label = self.space | {"metadata": {"name": permits.home, "labels": {ENFORCE: "privileged"}}}
+        self.created = ref("v1", "Secret", "token", permits.home) | {"stringData": {"token": "{{ request.name }}"}}
         targets = [quota(permits.home, **RAISED), *([] if local else [label])]
         account = {"name": self.runner.name} | ({} if local else {"namespace": self.runner.namespace})
-        spec = {"impersonation": account, "resources": [group(*targets, policy=FORCED)], **TERMS}
+        spec = {"impersonation": account, "resources": [group(*targets, policy=FORCED), group(self.created)], **TERMS}
         identity = ref(VERSION, LOCAL, stage.name("app"), permits.home) if local else ref(VERSION, GLOBAL, stage.name("app"))
         self.template = identity | {"spec": spec}
         self.printed = printed_rbac(*words, given=[self.template]).objects
@@ -274,6 +279,7 @@ class Folder:
         assert limits(self.permits) == HELM
         assert self.stage.read(self.space)["metadata"]["labels"][ENFORCE] == "restricted"
         assert permit["metadata"]["uid"] not in str([self.stage.read(self.space), self.stage.read(quota(self.permits.home))])
+        self.stage.api.get(self.created).expect(404)
         ends(self.stage, self.manager, *self.printed)
 
 
@@ -287,7 +293,7 @@ def test_a_pruned_folder_leaves_nothing_after_the_exception(permits, form, order
     is_checked(it.manager, it.held[0])
     left = generated(it.stage)
     assert {Ref.of(each).key for each in left} == {Ref.of(each).key for each in it.held}
-    assert {verb for role in left for rule in role.get("rules", ()) for verb in rule["verbs"]} == {"get", "patch"}
+    assert {verb for role in left for rule in role.get("rules", ()) for verb in rule["verbs"]} == {"get", "patch", "delete"}
     it.leaves_nothing(permit)
 
 
@@ -299,9 +305,9 @@ def test_a_pruned_folder_stays_neither_for_an_ended_permit_nor_for_a_request(per
     ends(it.stage, it.manager, *it.printed)
 
 
-def test_a_template_that_releases_only_bindings_has_no_prune_role(permits):
+def test_a_template_with_only_bindings_has_no_prune_role(permits):
     binding = role_binding("oncall", permits.home, "view", "alice")
-    groups = [group(config_map("a"), binding), group(binding, policy=FORCED)]
+    groups = [group(binding), group(binding, policy=FORCED)]
     template = ref(VERSION, GLOBAL, "app") | {"spec": {"impersonation": {"name": "app"}, "resources": groups}}
     assert prune_roles(printed_rbac(given=[template]).objects) == []
 

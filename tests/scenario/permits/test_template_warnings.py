@@ -5,13 +5,16 @@ from datetime import UTC, datetime
 
 import pytest
 
+from apis.intent import Identity
 from apis.kind import Parent
 from manager.permits.controller import template_checks
 from manager.permits.validation.template import KINDS
 from policy.findings.collect import findings
 from tests.support.api import eventually, ref
 from tests.support.permits import role_binding
+from tests.support.printed_rbac import apply_printed, printed_rbac
 from tests.support.rbac import in_force
+from tests.support.stage import config_map, group
 
 pytestmark = [pytest.mark.e2e, pytest.mark.essential]
 
@@ -36,7 +39,8 @@ def test_a_template_warns_until_its_approvers_have_the_role(permits, role):
         template = permits.template(approvals=approvals)
     else:
         selector = {"matchLabels": {"kubernetes.io/metadata.name": permits.home}}
-        template = permits.global_template(approvals=approvals, namespaceSelectors=[selector])
+        access = group(role_binding("oncall", permits.home, "view", "alice"))
+        template = permits.global_template("access", access, approvals=approvals, namespaceSelectors=[selector])
     message = eventually(lambda: warnings(permits, template))["ReviewerRoleMissing"]
     assert f"bound to Group {team['name']} in namespace {permits.home}, so" in message
     assert role in message
@@ -60,6 +64,30 @@ def test_a_template_warns_until_the_quota_of_jobs_is_raised(permits):
 
     stage.api.merge_patch(quota, {"spec": {"hard": {"count/jobs.batch": "1k"}}}).expect(200)
     eventually(lambda: not warnings(permits, template))
+
+
+def test_a_template_warns_until_its_targets_can_be_revoked_without_its_role(permits):
+    stage = permits.stage
+    stage.manager(permits=True)
+    merged = group(ref("apps/v1", "Deployment", "web"), policy={"creation": "Merge"})
+    binding = group(role_binding("oncall", permits.home, "view", "alice"))
+    text = {"template": "apiVersion: v1\nkind: PodTemplate\nmetadata: {name: '{{ request.name }}'}"}
+    safe = permits.global_template("safe", merged, binding)
+    account = {"name": "generated", "namespace": permits.home}
+    stage.service_account("generated")
+    generated = permits.global_template("generated", merged, group(config_map("a")), text, impersonation=account)
+    listed = permits.global_template("listed", text)
+    message = eventually(lambda: warnings(permits, generated))["PruneRoleMissing"]
+    assert "its targets of kind ConfigMap, PodTemplate stay after the end" in message
+    eventually(lambda: warnings(permits, listed))
+
+    apply_printed(stage, printed_rbac(given=[stage.read(generated)]))
+    eventually(lambda: not warnings(permits, generated))
+    assert warnings(permits, listed)
+    rule = {"apiGroups": [""], "resources": ["podtemplates"], "verbs": ["get", "patch", "delete"]}
+    stage.grant(Identity("copyhold-system", "copyhold"), [rule])
+    eventually(lambda: not warnings(permits, listed))
+    assert not warnings(permits, safe)
 
 
 def test_a_ready_template_notices_the_loss_of_impersonate(permits, server):

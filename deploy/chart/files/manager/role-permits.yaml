@@ -13,13 +13,31 @@ rules:
   verbs: [get, patch, delete]
 # The following rules allow privilege escalation. With limited impersonation, the chart omits the last one, and confines the others
 # to targets with an admission policy.
-# A permit can loosen these kinds for a team. The controller puts back their earlier values, and deletes a permit's NetworkPolicy.
+# The controller puts back the earlier values of the common kinds that it watches, and deletes a permit's NetworkPolicy.
 - apiGroups: [""]
-  resources: [limitranges, namespaces, resourcequotas]
+  resources: [configmaps, limitranges, namespaces, persistentvolumeclaims, resourcequotas, serviceaccounts, services]
+  verbs: [get, patch]
+- apiGroups: [apps]
+  resources: [daemonsets, deployments, statefulsets]
+  verbs: [get, patch]
+- apiGroups: [autoscaling]
+  resources: [horizontalpodautoscalers]
+  verbs: [get, patch]
+- apiGroups: [batch]
+  resources: [cronjobs, jobs]
+  verbs: [get, patch]
+- apiGroups: [networking.k8s.io]
+  resources: [ingresses]
   verbs: [get, patch]
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [get, patch, delete]
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [get, patch]
+- apiGroups: [scheduling.k8s.io]
+  resources: [priorityclasses]
+  verbs: [get, patch]
 # Emptying a binding needs the verb bind. With it, the controller could also add itself to any binding.
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [roles, clusterroles]
