@@ -272,7 +272,6 @@ EXPRESSIONS = {
         [dyn(1), dyn(1.0), dyn("a"), dyn("a")].distinct().size() == 2
         [1, 2].reverse() == [2, 1]
         lists.range(3) == [0, 1, 2]
-        lists.range(-1) == []
         [1, 2].first().value() == 1
         [].last().hasValue()
         sets.contains([1, 2], [2])
@@ -348,6 +347,7 @@ DIFFERENCES = {
     '"%s".format([1, 2]) == "1"': NEWER,
     '"%s %s".format([1]) == ""': LATE,
     '"%d".format(["a"]) == ""': LATE,
+    "lists.range(-1) == []": "the server fails; released conditions may rely on the empty list",
     '"abc".reverse() == "cba"': MORE,
     "math.abs(-1) == 1": MORE,
     'base64.encode(b"a") == "YQ=="': MORE,

@@ -22,7 +22,7 @@ DIFFERENT = {
     "base64.": "not there",
     "jsonpatch.": "not there",
     '"abc".reverse()': "not there",
-    ".includes(": "added in Kubernetes 1.37",
+    ".includes(": "not there",
     "%e": "an older form",
     "lists.range(200)": "costs less there",
 }

@@ -35,6 +35,8 @@ SAME = r"""
     string(duration('1h').getSeconds())
     string(int(duration('1s')))
     string(duration(5))
+    string(duration(size('abcde')))
+    string({'a-b': 1}.`a-b`)
     string(timestamp(5))
     string(timestamp('2020-01-01T00:00:00.123456789012Z'))
     string(timestamp('2020-01-01T00:00:00Z').getMilliseconds())
@@ -323,13 +325,11 @@ SAME = r"""
 """String expressions, one on each line. `object` is a ConfigMap with only a name."""
 
 DIFFERENCES = {
-    "string(duration(size('abcde')))": "Kubernetes compiles an int argument and fails at evaluation",
     "string(duration('100000000s1ns'))": "Kubernetes formats a duration as a double and loses nanoseconds",
     "string(timestamp('2020-01-01T00:00:00.5+01:00'))": "Kubernetes keeps the offset; Copyhold converts to UTC",
     "string(timestamp('2020-02-29T00:00:00+24:00'))": "the same",
     "string(timestamp('2020-02-29T00:00:00+23:60'))": "the same",
     "cel.bind(x, 'a', x + x)": "Kubernetes has no `cel.bind`",
-    "string({'a-b': 1}.`a-b`)": "Kubernetes has no quoted fields",
     "string({1: 1, 1: 2}.size())": "a duplicate key is an error in the specification",
     "string({1.0: 1}.size())": "the specification does not allow a double as a key",
     "string({null: 1}.size())": "the specification does not allow null as a key",
