@@ -135,7 +135,8 @@ ROWS: dict[str, Row] = {
     "a timestamp of the namespace": Row(
         (check("namespaceObject.metadata.creationTimestamp < timestamp('2000-01-01T00:00:00Z')"),)
     ),
-    "an optional index": Row((check("object[?1] == 2"),)),
+    "an optional index": Row((check("object[?'none'] == 2"),)),
+    "an optional index that is no string": Row((check("object[?1] == 2"),)),
     "a variable of the request": Row((check("variables.dry"),), {"variables": [named("dry", "request.dryRun")]}),
     "optionals in variables": Row(
         (check("variables.x.orValue('z') == 'y'", message="x"),), {"variables": [named("x", "object.?data[?'none']")]}
@@ -357,6 +358,10 @@ def _manifests(installed: Installed, name: str, row: Row) -> tuple[Manifest, Man
     return policy, binding
 
 
+DIFFERENCES = {"an optional index that is no string": "unsupported map key type"}
+"""The rows for which only the real server reports this error. Released conditions may rely on Copyhold's result."""
+
+
 @pytest.mark.parametrize("name", ROWS)
 def test_policy_gives_the_same_response_on_both_servers(installed: Installed, name: str) -> None:
     row = ROWS[name]
@@ -369,7 +374,11 @@ def test_policy_gives_the_same_response_on_both_servers(installed: Installed, na
     expected = _engine_response(installed, row, subject, old, new)
 
     def same() -> bool:
-        assert _server_response(installed, row, subject, new) == expected
+        found = _server_response(installed, row, subject, new)
+        if name in DIFFERENCES and DIFFERENCES[name] in str(found):
+            assert DIFFERENCES[name] not in str(expected)
+        else:
+            assert found == expected
         return True
 
     eventually(same, TIMEOUT)
