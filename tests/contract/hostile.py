@@ -316,6 +316,7 @@ def patches() -> Iterator[tuple[str, Attack]]:
         "a merge patch of an old version": (MERGE, b'{"metadata":{"resourceVersion":"1"}}', 409),
         "a strategic patch that is invalid JSON": (STRATEGIC, b"[", 400),
         "a strategic patch with an unknown directive": (STRATEGIC, b'{"data":{"$patch":"shuffle"}}', 500),
+        "a JSON patch that is invalid JSON": (JSON_PATCH, b"[", 400),
         "a JSON patch that is an object": (JSON_PATCH, b"{}", 400),
         "a JSON patch with a missing path": (JSON_PATCH, b'[{"op":"remove","path":"/unheard"}]', 422),
         "a JSON patch of 10,001 operations": (
@@ -328,6 +329,8 @@ def patches() -> Iterator[tuple[str, Attack]]:
         "an apply with a wrong type": (APPLY, config(name=TARGET, data={"a": 1}), 500),
         "an apply with an unknown field": (APPLY, config(name=TARGET, unheard=1), 500),
         "an apply that is invalid YAML": (APPLY, b"a: [", 400),
+        "an apply that is invalid JSON": (APPLY, b'{"a": [', 400),
+        "an apply that is a list": (APPLY, b"[]", 400),
         "an empty apply": (APPLY, b"{}", 400),
         "an apply with managed fields": (
             APPLY,

@@ -104,6 +104,9 @@ to: {spec: {replicas: 3, template: {spec: {containers: [{name: a, image: y}]}}}}
 from: {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: d}, spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: x}]}}}}
 to: {spec: {serviceName: other}}
 ---
+from: {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: d}, spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b, c: d}}, spec: {containers: [{name: a, image: x}]}}, serviceName: a}}
+to: {spec: {selector: {matchLabels: {c: d}}, podManagementPolicy: Parallel, serviceName: null}}
+---
 from: {apiVersion: batch/v1, kind: Job, metadata: {name: j}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: x}]}}}}
 to: {spec: {parallelism: 3, suspend: true}}
 ---
@@ -148,6 +151,12 @@ to: {spec: {holderIdentity: b, leaseTransitions: 1}}
 ---
 from: {apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: e}, addressType: IPv4, endpoints: []}
 to: {endpoints: [{addresses: [10.1.1.1]}]}
+---
+from: {apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: e}, addressType: IPv4, endpoints: []}
+to: {addressType: IPv6}
+---
+from: {apiVersion: node.k8s.io/v1, kind: RuntimeClass, metadata: {name: kinds-changed}, handler: a}
+to: {handler: b}
 ---
 from: {apiVersion: flowcontrol.apiserver.k8s.io/v1, kind: PriorityLevelConfiguration, metadata: {name: kinds-changed}, spec: {type: Limited, limited: {limitResponse: {type: Reject}}}}
 to: {spec: {limited: {nominalConcurrencyShares: 5}}}

@@ -170,3 +170,7 @@
 {apiVersion: networking.k8s.io/v1, kind: ServiceCIDR, metadata: {name: x}, spec: {cidrs: [x]}}
 ---
 {apiVersion: networking.k8s.io/v1, kind: IPAddress, metadata: {name: x}, spec: {}}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: owned, ownerReferences: [{apiVersion: a/b/c, kind: A, name: a, uid: a}, {apiVersion: a/, kind: A, name: a, uid: b}]}}
+---
+{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: h}, spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}, minReplicas: -1, maxReplicas: -1}}

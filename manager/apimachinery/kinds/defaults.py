@@ -66,7 +66,7 @@ def _stateful_set(obj: Manifest) -> None:
         strategy["type"] = "RollingUpdate"
         strategy.setdefault("rollingUpdate", {})
     if strategy["type"] == "RollingUpdate" and "rollingUpdate" in strategy:
-        _set(strategy["rollingUpdate"], {"partition": 0})
+        _set(strategy["rollingUpdate"], {"partition": 0, "maxUnavailable": 1})
     _set(spec.setdefault("persistentVolumeClaimRetentionPolicy", {}), {"whenDeleted": "Retain", "whenScaled": "Retain"})
     for each in spec.get("volumeClaimTemplates", ()):
         each |= {"apiVersion": "v1", "kind": "PersistentVolumeClaim"}
@@ -301,6 +301,7 @@ def _csi_driver(obj: Manifest) -> None:
         "fsGroupPolicy": "ReadWriteOnceWithFSType",
         "requiresRepublish": False,
         "seLinuxMount": False,
+        "preventPodSchedulingIfMissing": False,
         "volumeLifecycleModes": ["Persistent"],
     }
     _set(obj["spec"], values)

@@ -79,7 +79,7 @@ def endpoint_slice_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
     """Validate an update. `addressType` is immutable."""
     yield from metadata.standard_finalizers(new)
     yield from endpoint_slice(new)
-    yield from metadata.immutable(new["addressType"], old["addressType"], "addressType")
+    yield from metadata.declared_immutable(new["addressType"], old["addressType"], "addressType")
 
 
 def _slice_ports(obj: Manifest) -> Iterator[Cause]:
@@ -103,7 +103,7 @@ def _slice_ports(obj: Manifest) -> Iterator[Cause]:
 def _endpoint(given: Manifest, kind: str, path: str) -> Iterator[Cause]:
     addresses = given["addresses"] or ()
     if not addresses:
-        yield causes.required(f"{path}.addresses", "must contain at least 1 address")
+        yield causes.required(f"{path}.addresses")
     elif len(addresses) > _MOST_ADDRESSES:
         yield causes.too_many(f"{path}.addresses", len(addresses), _MOST_ADDRESSES)
     for index, each in enumerate(addresses):

@@ -71,6 +71,12 @@ def immutable(new: Any, old: Any, path: str) -> Iterator[Cause]:
         yield causes.invalid(path, new, IMMUTABLE)
 
 
+def declared_immutable(new: Any, old: Any, path: str) -> Iterator[Cause]:
+    """Like `immutable`, for a field that the server checks by declarative validation. The message does not show the value."""
+    if new != old:
+        yield causes.invalid(path, None, IMMUTABLE)
+
+
 def _names(metadata: Manifest, rule: names.Rule) -> Iterator[Cause]:
     if prefix := metadata.get("generateName", ""):
         for why in rule(names.generated(prefix)):
@@ -116,8 +122,8 @@ def annotations(given: Mapping[str, str], path: str) -> Iterator[Cause]:
 def owners(given: Sequence[Manifest], path: str) -> Iterator[Cause]:
     """Validate the owner references. At most one may be the controller."""
     controller = ""
-    for each in given:
-        yield from _owner(each, path)
+    for index, each in enumerate(given):
+        yield from _owner(each, f"{path}[{index}]")
         if each.get("controller"):
             this = f"{each['kind']}/{each['name']}"
             if controller:
@@ -130,11 +136,11 @@ def owners(given: Sequence[Manifest], path: str) -> Iterator[Cause]:
 
 def _owner(owner: Manifest, path: str) -> Iterator[Cause]:
     group, version = split_api_version(owner["apiVersion"])
-    if not version or "/" in group:
-        yield causes.invalid(f"{path}.apiVersion", owner["apiVersion"], "version must not be empty")
-    for each in ("kind", "name", "uid"):
+    if owner["apiVersion"] and (not version or owner["apiVersion"].count("/") > 1):
+        yield causes.invalid(f"{path}.apiVersion", owner["apiVersion"], "must be <group>/<version> or <version>")
+    for each in ("apiVersion", "kind", "name", "uid"):
         if not owner[each]:
-            yield causes.invalid(f"{path}.{each}", owner[each], "must not be empty")
+            yield causes.required(f"{path}.{each}", "must not be empty")
     if (group, version, owner["kind"]) == ("", "v1", "Event"):
         yield as_struct(path, owner, _OWNER_ORDER, "/v1, Kind=Event is disallowed from being an owner")
 

@@ -51,7 +51,7 @@ def _policy_port(given: Manifest, path: str) -> Iterator[Cause]:
     yield from values.port_number(port, f"{path}.port")
     if end is not None:
         if end < port:
-            yield causes.invalid(f"{path}.endPort", port, "must be greater than or equal to `port`")
+            yield causes.invalid(f"{path}.endPort", end, "must be greater than or equal to `port`")
         yield from values.port_number(end, f"{path}.endPort")
 
 

@@ -34,7 +34,7 @@ def runtime_class(obj: Manifest) -> Iterator[Cause]:
 
 def runtime_class_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
     """Validate an update. `handler` is immutable."""
-    yield from metadata.immutable(new["handler"], old["handler"], "handler")
+    yield from metadata.declared_immutable(new["handler"], old["handler"], "handler")
 
 
 def _taints(taints: list[Manifest]) -> Iterator[Cause]:

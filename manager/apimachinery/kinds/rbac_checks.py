@@ -56,7 +56,7 @@ def cluster_role_binding_update(new: Manifest, old: Manifest) -> Iterator[Cause]
 
 def _rule(rule: Manifest, path: str, *, namespaced: bool) -> Iterator[Cause]:
     if not rule.get("verbs"):
-        yield causes.required(f"{path}.verbs", "verbs must contain at least one value")
+        yield causes.required(f"{path}.verbs")
     urls = rule.get("nonResourceURLs", [])
     if urls:
         if namespaced:
@@ -104,7 +104,7 @@ def _same_role(new: Manifest, old: Manifest) -> Iterator[Cause]:
     given = new["roleRef"]
     if given != old["roleRef"]:
         shown = ",".join(f'"{name}":{causes.to_json(given[key])}' for key, name in _ROLE_FIELDS)
-        yield causes.invalid("roleRef", causes.OMITTED, f"{{{shown}}}: cannot change roleRef")
+        yield causes.invalid("roleRef", causes.OMITTED, f"{{{shown}}}: {metadata.IMMUTABLE}")
 
 
 _ROLE_FIELDS = (("apiGroup", "APIGroup"), ("kind", "Kind"), ("name", "Name"))

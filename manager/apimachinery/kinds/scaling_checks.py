@@ -24,10 +24,10 @@ def autoscaler(obj: Manifest) -> Iterator[Cause]:
     """Validate a HorizontalPodAutoscaler."""
     spec = obj["spec"]
     least, most = spec.get("minReplicas"), spec["maxReplicas"]
-    if least is not None and least < 1:
-        yield causes.invalid("spec.minReplicas", least, "must be greater than or equal to 1")
+    if least is not None and least < 0:
+        yield causes.invalid("spec.minReplicas", least, metadata.NOT_NEGATIVE)
     if most == 0:
-        yield causes.required("spec.maxReplicas", "must be set and greater than 0")
+        yield causes.required("spec.maxReplicas")
     elif most < 0:
         yield causes.invalid("spec.maxReplicas", most, "must be greater than or equal to 1")
     if least is not None and most < least:

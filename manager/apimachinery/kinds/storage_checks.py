@@ -99,7 +99,7 @@ def storage_class(obj: Manifest) -> Iterator[Cause]:
 def storage_class_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
     """Validate an update. The provisioner, the parameters and the policies are immutable."""
     for each in ("parameters", "provisioner", "reclaimPolicy", "volumeBindingMode"):
-        yield from metadata.immutable(new.get(each), old.get(each), each)
+        yield from metadata.declared_immutable(new.get(each), old.get(each), each)
 
 
 def attributes_class(obj: Manifest) -> Iterator[Cause]:
@@ -152,4 +152,4 @@ def attachment(obj: Manifest) -> Iterator[Cause]:
 
 def attachment_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
     """Validate an update. The spec is immutable."""
-    yield from metadata.immutable(new["spec"], old["spec"], "spec")
+    yield from metadata.declared_immutable(new["spec"], old["spec"], "spec")

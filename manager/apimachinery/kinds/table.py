@@ -155,7 +155,7 @@ KINDS: dict[str, BuiltinKind] = {
         selectable=("status.successful",),
     ),
     "cronjobs.batch": BuiltinKind(counted=_SPEC, status=True, check=job_checks.cron_job, check_update=job_checks.cron_job_update),
-    "horizontalpodautoscalers.autoscaling": BuiltinKind(status=True, check=scaling_checks.autoscaler),
+    "horizontalpodautoscalers.autoscaling": BuiltinKind(counted=_SPEC, status=True, check=scaling_checks.autoscaler),
     "poddisruptionbudgets.policy": BuiltinKind(
         counted=_SPEC,
         status=True,

@@ -81,13 +81,13 @@ def stateful_set(obj: Manifest) -> Iterator[Cause]:
 
 
 def stateful_set_update(new: Manifest, old: Manifest) -> Iterator[Cause]:
-    """Validate an update. Only the fields in `_CHANGEABLE` may change."""
+    """Validate an update. The selector, the claim templates, `serviceName` and `podManagementPolicy` are immutable."""
     yield from _stateful_strategy(new["spec"]["updateStrategy"])
     yield from _stateful_rest(new["spec"])
-    if _fixed_part(new["spec"]) != _fixed_part(old["spec"]):
-        listed = "'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', "
-        listed += "'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds'"
-        yield causes.forbidden("spec", f"updates to statefulset spec for fields other than {listed} are forbidden")
+    yield from _same_selector(new, old)
+    for each in ("volumeClaimTemplates", "serviceName", "podManagementPolicy"):
+        unset = "" if each == "serviceName" else None
+        yield from metadata.immutable(new["spec"].get(each, unset), old["spec"].get(each, unset), f"spec.{each}")
 
 
 def replication_controller(obj: Manifest) -> Iterator[Cause]:
@@ -109,23 +109,6 @@ def replication_controller(obj: Manifest) -> Iterator[Cause]:
 def pod_template(obj: Manifest) -> Iterator[Cause]:
     """Validate a PodTemplate."""
     yield from podspec.template(obj["template"], "template")
-
-
-_CHANGEABLE = frozenset(
-    (
-        "replicas",
-        "template",
-        "updateStrategy",
-        "minReadySeconds",
-        "ordinals",
-        "revisionHistoryLimit",
-        "persistentVolumeClaimRetentionPolicy",
-    )
-)
-
-
-def _fixed_part(spec: Manifest) -> Manifest:
-    return {key: value for key, value in spec.items() if key not in _CHANGEABLE}
 
 
 def _stateful_rest(spec: Manifest) -> Iterator[Cause]:

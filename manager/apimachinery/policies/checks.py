@@ -190,7 +190,7 @@ def _actions(actions: list[str]) -> Iterator[Cause]:
     if {"Deny", "Warn"} <= set(actions):
         yield invalid(path, actions, TWICE)
     if not actions:
-        yield required(path, "at least one validation action is required")
+        yield required(path)
 
 
 def _match_resources(constraints: Manifest, path: str) -> Iterator[Cause]:

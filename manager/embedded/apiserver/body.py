@@ -93,7 +93,7 @@ def read_patch(body: bytes, media: str, accepted: Sequence[str]) -> Any:
     try:
         return loads(body)
     except ValueError as error:
-        raise bad_request(str(error) if media == STRATEGIC else f"error decoding patch: {error}") from error
+        raise bad_request("invalid JSON patch") from error
 
 
 def _check_size(body: bytes) -> None:
@@ -187,14 +187,16 @@ def _read_apply_body(body: bytes) -> Any:
     try:
         return _object(load_yaml(body))
     except (yaml.YAMLError, UnicodeDecodeError) as error:
-        raise bad_request(f"error decoding YAML: error converting YAML to JSON: {_yaml_error_message(error)}") from error
+        # The real server first converts the body to JSON for its audit log, unless the body starts like JSON.
+        step = "decoding patch: error converting YAML to JSON" if body.lstrip().startswith(b"{") else "encoding patch"
+        raise bad_request(f"error {step}: {_yaml_error_message(error)}") from error
 
 
 def _object(config: Any) -> Any:
     if config is None or isinstance(config, dict):
         return config or {}
     said = f"json: cannot unmarshal {_go_type(config)} into Go value of type map[string]interface {{}}"
-    raise bad_request(f"error decoding YAML: error unmarshaling JSON: while decoding JSON: {said}")
+    raise bad_request(f"error decoding patch: error unmarshaling JSON: while decoding JSON: {said}")
 
 
 def _yaml_error_message(error: Exception) -> str:

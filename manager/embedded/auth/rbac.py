@@ -110,7 +110,8 @@ class RbacAuthorizer:
         known = self._answers.get(question)
         if known is None:
             found, errors = self._resolve(user, asked.namespace)
-            trouble = f"RBAC: {_join_errors(errors)}" if errors else ""
+            # The real server starts the reason for a denial with the name of the authorizer.
+            trouble = f"rbac: RBAC: {_join_errors(errors)}" if errors else ""
             known = [grant for grant in found if grant.rule.concerns(asked)], trouble
             self._answers[question] = known
             if len(self._answers) > KEPT:

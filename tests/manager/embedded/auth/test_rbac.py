@@ -103,7 +103,7 @@ def test_a_refusal_names_roles_that_are_missing() -> None:
         RbacAuthorizer(store).require(asks("list", "configmaps", namespace="default"))
     assert refused.value.message == (
         'configmaps is forbidden: User "alice" cannot list resource "configmaps" in API group "" in the namespace "default"'
-        ': RBAC: clusterrole.rbac.authorization.k8s.io "gone" not found'
+        ': rbac: RBAC: clusterrole.rbac.authorization.k8s.io "gone" not found'
     )
 
 
