@@ -403,6 +403,15 @@ def test_message_for_a_secret_keeps_names_fields_and_causes(code: int, body: byt
     ("message", "remedy"),
     [
         pytest.param('Invalid value: {"kind":"Role"}: cannot change roleRef', True, id="the role of a binding"),
+        pytest.param('Invalid value: {"Kind":"Role"}: field is immutable', True, id="the role of a binding in 1.37"),
+        pytest.param(
+            "Forbidden: updates to statefulset spec for fields other than 'replicas' and 'template' are forbidden",
+            True,
+            id="a StatefulSet",
+        ),
+        pytest.param(f'Invalid value: [{{"name":"{"a" * 700}"}}]: field is immutable', True, id="a StatefulSet in 1.37"),
+        pytest.param("Forbidden: updates to provisioner are forbidden.", True, id="a StorageClass"),
+        pytest.param("Invalid value: null: field is immutable", True, id="a StorageClass in 1.37"),
         pytest.param("Invalid value: 1: field is immutable", True, id="an immutable field"),
         pytest.param("Invalid value: 1: must be even", False, id="a field that may be changed"),
     ],

@@ -157,6 +157,21 @@ def test_a_built_in_kind_is_never_unjudged(group, kind, status, reason):
     assert (health.reason, health.judged) == (reason, True)
 
 
+@pytest.mark.parametrize(
+    ("metadata", "observed", "reason"),
+    [
+        pytest.param({}, {}, OK, id="before Kubernetes 1.37"),
+        pytest.param({}, {"observedGeneration": 0}, OK, id="unchanged since the upgrade to 1.37"),
+        pytest.param({"generation": 1}, {}, OK, id="never observed"),
+        pytest.param({"generation": 2}, {"observedGeneration": 1}, WAIT, id="changed"),
+        pytest.param({"generation": 2}, {"observedGeneration": 2}, OK, id="observed"),
+    ],
+)
+def test_an_autoscaler_is_judged_with_and_without_a_generation(metadata, observed, reason):
+    live = {"metadata": metadata, "status": having("AbleToScale True", **observed)}
+    assert judge(Key("autoscaling", "HorizontalPodAutoscaler", "shop", "web"), live).reason == reason
+
+
 def test_a_custom_kind_in_a_group_of_kubernetes_can_be_unjudged():
     """The Gateway API consists of CRDs."""
     assert verdict(None, key=Key("gateway.networking.k8s.io", "HTTPRoute", "shop", "web")) == UNJUDGED

@@ -20,6 +20,12 @@ USER = 'User "system:serviceaccount:ops:deployer"'
             'clusterrole "c" not found: grant it get, create, patch and delete on roles with a RoleBinding or ClusterRoleBinding',
         ),
         (
+            f'Pod: pods is forbidden: {USER} cannot list resource "pods" in API group "" at the cluster scope'
+            ': rbac: RBAC: clusterrole "c" not found',  # Kubernetes 1.37 adds the name of the authorizer
+            'Pod: ServiceAccount ops/deployer cannot list resource "pods" at the cluster scope: rbac: RBAC: '
+            'clusterrole "c" not found: grant it list on pods with a ClusterRoleBinding',
+        ),
+        (
             f'Node: nodes is forbidden: {USER} cannot list resource "nodes" in API group "" at the cluster scope',
             'Node: ServiceAccount ops/deployer cannot list resource "nodes" at the cluster scope: '
             "grant it list on nodes with a ClusterRoleBinding",
