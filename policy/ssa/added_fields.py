@@ -17,6 +17,7 @@ from policy.ssa.baseline_values import (
     stored_record,
     value_at,
     with_record,
+    with_unowned_values,
     with_values,
 )
 from policy.ssa.entries import UNKNOWN, Entries, below, entries_of, is_own, own_entry, pinned, replacing, revoked
@@ -29,8 +30,11 @@ from policy.ssa.writers import WIPED, without_marks
 from policy.upgrade.annotations import listed_fields, with_listed_fields
 
 
-def with_added_fields(body: Manifest, uid: str, before: Manifest, after: Manifest) -> Manifest:
-    """The apply of the permit `uid` with its complete record. `after` is from a dry run, which knows the keys of lists."""
+def with_added_fields(body: Manifest, uid: str, before: Manifest, after: Manifest, *, can_store: bool = False) -> Manifest:
+    """The apply of the permit `uid` with its complete record. `after` is from a dry run, which knows the keys of lists.
+
+    With `can_store`, the record also gets each replaced value that has no owner.
+    """
     values = stored_record(body, uid)
     applied = with_ancestors(without_marks(_applied(after, uid)))
     permits = _permits(before).values()
@@ -39,12 +43,15 @@ def with_added_fields(body: Manifest, uid: str, before: Manifest, after: Manifes
     def ends(field: Field) -> bool:
         if field in temporary or value_at(before, field) is None:
             return True
-        return field not in containers and value_at(before, field) != value_at(after, field)
+        is_entered = field in containers and type(value_at(before, field)) is type(value_at(after, field))
+        return not is_entered and value_at(before, field) != value_at(after, field)
 
     containers = _containers(applied)
     added = frozenset(filter(ends, applied)) - {field for _, field in values}
     entries = [field for field in added if _is_entry(field)]
     values |= {(ABSENT, field): None for field in added if not within([field[:-1]], entries)}
+    if can_store:
+        values = with_unowned_values(values, before, added - temporary)
     if all(_complete_record(before, permit) is not None for permit in permits):
         values[VERSION] = before["apiVersion"]
     return with_record(body, uid, values)

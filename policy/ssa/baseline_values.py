@@ -58,6 +58,13 @@ def unowned_values(found: Manifest, manifest: Manifest) -> Values:
     return {(_NO_OWNER, field): value_at(found, field) for field in unowned}
 
 
+def with_unowned_values(values: Values, found: Manifest, fields: Fields) -> Values:
+    """The record in which those of these fields that have a value return to it, instead of being removed."""
+    present = rendered(fields, found)
+    kept = {(writer, field): value for (writer, field), value in values.items() if field not in present}
+    return kept | {(_NO_OWNER, field): value_at(found, field) for field in present}
+
+
 def unrecorded_values(found: Manifest, manifest: Manifest, manager: str) -> Values:
     """The values of a permit that has lost its record, as in `kubectl replace`. The client has written them, so they stay."""
     if manager.rpartition("/")[2] in _guarded_uids(found):

@@ -80,8 +80,10 @@ def field_set(paths: Iterable[Keys]) -> Manifest:
 
 
 def union(first: Manifest, second: Manifest) -> Manifest:
-    """The union of two field sets."""
-    return {key: union(first.get(key, {}), second.get(key, {})) for key in first | second}
+    """The union of two field sets. A map that is a member of one stays a member if the other has its keys."""
+    both = {key: union(first[key], second[key]) for key in first.keys() & second.keys()}
+    members = {key: both[key] | {".": {}} for key in both if both[key] and not (first[key] and second[key])}
+    return first | second | both | members
 
 
 def below(entry: Manifest, path: Keys) -> Manifest | None:

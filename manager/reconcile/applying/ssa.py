@@ -13,6 +13,7 @@ from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.planning.live import read_metadata, resource_of
 from policy.plan.decide import Decision, Owner
 from policy.plan.hooks import hooks_of
+from policy.plan.ownership.exceptions import can_record
 from policy.plan.ownership.precedence import is_restricted, unforceable_conflicts
 from policy.plan.writing.apply_body import PreparedApply, to_apply
 from policy.plan.writing.write_options import (
@@ -221,7 +222,9 @@ async def send(cluster: Cluster, owner: Owner, writing: PreparedApply) -> Applie
         writing = replace(writing, body=writing.body | {"metadata": metadata})
     if writing.found is not None:
         tried = await send_apply(cluster, owner, writing, dry_run=True)
-        writing = replace(writing, body=with_added_fields(writing.body, owner.parent, writing.found, tried.object))
+        can_store = can_record(writing.decision.key)
+        body = with_added_fields(writing.body, owner.parent, writing.found, tried.object, can_store=can_store)
+        writing = replace(writing, body=body)
     return await send_apply(cluster, owner, writing)
 
 
