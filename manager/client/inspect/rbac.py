@@ -151,7 +151,8 @@ class _Builder:
         if kind is not resourcepermit.KIND:
             return parent
         if (template := await self.subject(wanted := _template_of(parent))) is None:
-            self._warn(parent, f"its permissions are those of {wanted.kind} {wanted.name}: add that with -f, or use --context")
+            remedy = "add its file with -f, or use --context if it still exists in the cluster"
+            self._warn(parent, f"its permissions are those of {wanted.kind} {wanted.name}, which was not found: {remedy}")
         return template
 
     async def add(self, subject: Parent, instance: InstanceOutline | None) -> Outline:

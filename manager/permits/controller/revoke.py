@@ -81,7 +81,7 @@ async def _revoke_without_runner(ctx: ReconcileContext, state: ParentState, reco
             continue
         result = settle_outcome(ctx, state, outcome)
         if outcome.wrote:
-            note = f"{record.key}: {record.message or 'the ServiceAccount may not revoke it'}: {substitute.report}"
+            note = f"{record.key}: ServiceAccount {record.account} could not revoke it ({record.reason}), so {substitute.report}"
             ctx.observer.event(permit, "Warning", Reason.REMOVED_BY_MANAGER, note)
         return result
     return Result()

@@ -10,7 +10,6 @@ from apis.reasons import Reason
 from policy.account import AUTHENTICATED, groups_of
 from policy.kube import quantity
 from policy.permits.notifications.summary import joined
-from policy.plan.messages.denials import see_rbac
 from policy.rbac.needs import target_kind, targets_of
 from policy.rbac.permissions import BINDINGS, ROLES
 
@@ -93,7 +92,8 @@ def revocation_verbs(groups: Iterable[Group]) -> set[tuple[str, str, str]]:
 def prune_role_warning(argument: str, kinds: Iterable[str]) -> str:
     """The message for the kinds that only the runner may revoke. `argument` names the template in a command."""
     return (
-        f"spec.impersonation: if the role of the ServiceAccount is deleted during a permit, its targets of kind "
-        f"{joined(sorted(kinds), 600)} stay after the end: add the kinds to the chart value permits.kinds, "
-        f"or apply generated roles{see_rbac(argument)}"
+        "spec.impersonation: if the role of the ServiceAccount is deleted during a permit, "
+        f"its changes to objects of kind {joined(sorted(kinds), 600)} stay after the end: "
+        f"apply the output of `copyhold rbac {argument}`, or add the kinds to the chart value permits.kinds, "
+        "which lets the controller change and delete all such objects"
     )

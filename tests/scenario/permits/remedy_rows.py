@@ -131,5 +131,5 @@ PERMIT_ROWS: dict[str, Callable[[Desk], None]] = {
     "can add to metadata.ownerReferences: remove the new entry": owned_by_another,
     "To end the permit, run: copyhold permit expire ": deleted_target,
     "wait for its end, or run `copyhold permit expire ": template_in_use,
-    ": add that with -f, or use --context": roles_of_a_permit,
+    "add its file with -f, or use --context": roles_of_a_permit,
 }

@@ -78,7 +78,7 @@ def test_a_template_warns_until_its_targets_can_be_revoked_without_its_role(perm
     generated = permits.global_template("generated", merged, group(config_map("a")), text, impersonation=account)
     listed = permits.global_template("listed", text)
     message = eventually(lambda: warnings(permits, generated))["PruneRoleMissing"]
-    assert "its targets of kind ConfigMap, PodTemplate stay after the end" in message
+    assert "objects of kind ConfigMap, PodTemplate stay after the end" in message
     eventually(lambda: warnings(permits, listed))
 
     apply_printed(stage, printed_rbac(given=[stage.read(generated)]))
