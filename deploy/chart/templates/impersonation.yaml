@@ -86,7 +86,7 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     resourceRules:
-    {{- $role := include "copyhold.objects" (list $ "manager/role-permits.yaml") | fromJsonArray | first }}
+    {{- $role := .Files.Get "files/manager/role-permits.yaml" | splitList "\n---\n" | first | fromYaml }}
     {{- range rest $role.rules }}
     {{- if not (has "bind" .verbs) }}
     - apiGroups: {{ toJson .apiGroups }}
