@@ -13,6 +13,7 @@ from tests.compatibility.folder import SETTINGS, name, open_archive, unpack
 from tests.compatibility.generated.record import CHART_FILE, INSTANCES, chart_repository
 from tests.compatibility.record_data import is_ready
 from tests.compatibility.recordings import each_release
+from tests.realserver import assets as kubernetes
 from tests.support.api import eventually
 
 pytestmark = each_release("generated.tar.xz", since="0.3.0")
@@ -53,6 +54,13 @@ def differences(opened):
     ]
 
 
+def expect_version_of_helm(stored):
+    """Without the cluster, a chart prints the version that helm was built for. The recording has an older one."""
+    for each in stored:
+        if each["kind"] == "ConfigMap" and name(each).endswith("-cluster"):
+            each["data"]["version"] = f"v{kubernetes.version().rpartition('.')[0]}.0"
+
+
 def test_the_folder_has_the_targets_of_every_instance(recording, tmp_path):
     """A recording that lacks one of them would pass the other test and prove less."""
     expected = set()
@@ -77,6 +85,8 @@ async def test_an_upgrade_and_a_restart_change_no_target(recording, tmp_path, he
     (printed,) = (each["data"]["version"] for each in stored if name(each) == "ConfigMap solar-dev/chart-v1-cluster")
     monkeypatch.setattr("manager.embedded.apiserver.discovery.VERSION", printed.removeprefix("v").rpartition(".")[0])
     async with open_archive(recording, tmp_path) as opened:
+        if recording.parent.name == "0.3.0":
+            expect_version_of_helm(opened.stored)
         for step in ("the upgrade", "a restart"):
             async with AsyncExitStack() as running:
                 charts = helm()
