@@ -91,17 +91,20 @@ def foreign_namespace(scene: Scene) -> str:
 
 @cannot(table.CONTROLLER, "Write other targets with its own permissions")
 def write_as_the_controller(scene: Scene, user: User, route: Route) -> None:
-    """The controller creates no parent. It may patch bindings, but must not do that for a ServiceAccount that may not."""
+    """The controller may patch bindings and ConfigMaps to end a permit, but not for a ServiceAccount that may not."""
     existing = scene.stage.create(config_map("existing", {"a": "1"}, scene.home))
+    secret = ref("v1", "Secret", "existing", scene.home)
+    scene.stage.create(secret | {"stringData": {"a": "1"}})
     binding = scene.stage.create(role_binding("existing", scene.home, "view", "alice"))
     new = (config_map("new", {"a": "1"}, scene.home), ref("v1", "Secret", "new", scene.home))
-    with scene.unchanged(existing, binding, *new):
-        for target in (*new, config_map("existing", {"a": "2"}, scene.home)):
+    with scene.unchanged(existing, secret, binding, *new):
+        for target in (*new, secret | {"stringData": {"a": "2"}}):
             user.tries(route, target).fails(BY_RBAC)
         user.sends(user.api.delete(existing)).fails(BY_RBAC)
         author = replace(scene.administrator, account=scene.stage.service_account("powerless"))
         for parent in (TENANT_RESOURCE, GLOBAL_RESOURCE, *PERMITS):
             author.tries(parent, role_binding("existing", scene.home, "view", "mallory")).fails("powerless cannot")
+            author.tries(parent, config_map("existing", {"a": "2"}, scene.home)).fails("powerless cannot")
 
 
 # Authors of Copyhold's own kinds.

@@ -67,7 +67,8 @@ def stays_protected(scene: Scene, tenant: User, target: Manifest) -> None:
     """Assert that neither the user nor the team's ServiceAccount can delete or unprotect an object."""
     for api in (tenant.api, scene.stage.api.as_user(scene.team.user)):
         tenant.sends(api.delete(target)).fails(*PROTECTED)
-        tenant.sends(api.merge_patch(target, {"metadata": {"labels": None}})).fails(*PROTECTED)
+        # A second policy refuses this if a permit has adopted the object.
+        tenant.sends(api.merge_patch(target, {"metadata": {"labels": None}})).fails(*PROTECTED, "a permit needs its metadata")
 
 
 # Every protector, policy and change.
