@@ -51,7 +51,7 @@ def test_the_api_loads_no_cli_web_server_or_embedded_cluster() -> None:
     code = "import sys, copyhold.testing; print('manager' in sys.modules); from copyhold import *; print(*sys.modules)"
     early, *modules = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
     unwanted = ("click", "aiohttp", "jinja2", "manager.cli", "manager.embedded", "manager.transport.server", "manager.app")
-    assert (early, [name for name in modules if name.startswith(unwanted)]) == ("False", [])
+    assert (early, [name for name in unwanted if name in modules]) == ("False", [])
     assert "manager.api" in modules
 
 
