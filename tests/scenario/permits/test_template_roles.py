@@ -7,7 +7,7 @@ from tests.scenario.apply.user import User, generated
 from tests.support.api import eventually, ref
 from tests.support.permits import GLOBAL, config_map
 from tests.support.printed_rbac import apply_printed, printed_rbac
-from tests.support.scenario.generated_roles import ends, quick_checks
+from tests.support.scenario.generated_roles import ends, prune_roles, quick_checks
 from tests.support.stage import VERSION
 
 __all__ = ["quick_checks"]
@@ -44,7 +44,9 @@ def test_an_edit_keeps_the_old_roles_until_the_last_permit_has_ended(permits):
     for _ in range(3):
         manager.clock.forward(minutes=1)
         manager.idle()
-    assert [stage.api.get(each).status for each in old] == [200, 200]
+    assert [each["kind"] for each in old] == ["ClusterRole", "ClusterRoleBinding"] * 2
+    assert len(prune_roles(old)) == 2
+    assert [stage.api.get(each).status for each in old] == [200] * 4
     end(permits, permit)
     ends(stage, manager, *old)
 
