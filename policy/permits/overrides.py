@@ -17,14 +17,16 @@ from policy.plan.ownership.ranking import ParentOf
 from policy.plan.writing.apply_body import PreparedApply
 from policy.plan.writing.overrides import active_exceptions
 from policy.plan.writing.write_options import records_added_fields
-from policy.ssa.added_fields import ending_fields, without_later_owners
+from policy.ssa.added_fields import ending_fields, with_defaults_of_added_maps, with_earlier_empty_lists, without_later_owners
 from policy.ssa.baseline_values import (
+    NULL,
     Values,
     client_values,
     differences,
     guarded_permits,
     is_client,
     leaves,
+    nulls,
     owned_fields,
     recorded_values,
     restoring_apply,
@@ -109,7 +111,7 @@ def _replaced_values(item: Item, desired: Desired, owner: Owner, found: Manifest
     for permit in permits:
         values |= _current_values(found, permit, permits, wanted)
     values |= recorded_values(found, parents, wanted)
-    changed = changed_fields(found, desired, fields)
+    changed = changed_fields(found, desired, fields) | rendered(nulls(desired.manifest) & fields, found)
     for parent in parents:
         values |= {(parent.parent, field): value_at(found, field) for field in changed & owned_fields(found, [parent])}
 
@@ -155,7 +157,8 @@ def restoring_patch(item: Item, found: Manifest, mine: Holding) -> list[Manifest
     recorded = returning_values(found, [mine], _ending_fields(item, found, mine) - owned_fields(found, parents))
     if parents:
         recorded = {(writer, field): value for (writer, field), value in recorded.items() if is_client(writer)}
-    restored = with_values(found, {field: value for (_, field), value in recorded.items() if value is not None})
+    stored_nulls = {field: NULL for writer, field in recorded if is_client(writer) and field[-1].startswith("f:")}
+    restored = with_values(found, stored_nulls | {field: value for (_, field), value in recorded.items() if value is not None})
     return pinned(found, differences(found, restored))
 
 
@@ -169,6 +172,7 @@ def before_end(item: Item, owner: Owner, found: Manifest) -> Manifest:
     if mine is None:
         return found
     found = with_restored_owners(found, mine)
+    found = with_earlier_empty_lists(with_defaults_of_added_maps(found, mine), mine)
     return without_later_owners(found, mine, _other_parents(item)) if _is_guarded(item, owner, mine) else found
 
 

@@ -14,14 +14,28 @@ from policy.ssa.baseline_values import (
     Values,
     differences,
     owned_fields,
+    recorded_values,
     stored_record,
     value_at,
     with_record,
     with_unowned_values,
     with_values,
 )
-from policy.ssa.entries import UNKNOWN, Entries, below, entries_of, is_own, own_entry, pinned, replacing, revoked
-from policy.ssa.field_sets import Field, Fields, fields_of, with_ancestors, within
+from policy.ssa.entries import (
+    UNKNOWN,
+    Entries,
+    below,
+    entries_of,
+    granted,
+    is_own,
+    keeper,
+    own_entry,
+    pinned,
+    replacing,
+    revoked,
+    with_entries,
+)
+from policy.ssa.field_sets import Field, Fields, as_tree, fields_of, is_content, with_ancestors, within
 from policy.ssa.origin import PERMIT_MANAGER
 from policy.ssa.ownership import Holding, entry_of, own_marks, pointer
 from policy.ssa.permit_marks import PermitMarks, permit_marks
@@ -71,6 +85,24 @@ def without_later_owners(found: Manifest, permit: Holding, parents: Collection[H
     list_entries = [field for field in ending if _is_entry(field)]  # with their defaults
     transfer = Transfer(lambda entry: ending | within(fields_of(entry), list_entries), from_subresources=True)
     return inherited(found, own_entry(permit.manager, found["apiVersion"]), transfer)
+
+
+def with_defaults_of_added_maps(found: Manifest, permit: Holding) -> Manifest:
+    """The object in which a permit owns the unowned keys of the maps that it has added. They would keep such a map."""
+    record = stored_record(found, permit.parent)
+    containers = _containers(owned_fields(found, [permit]))
+    maps = [field for writer, field in record if writer == ABSENT and field in containers and is_content(field)]
+    keys = {(*field, f"f:{key}") for field in maps if isinstance(value := value_at(found, field), dict) for key in value}
+    unowned = frozenset(keys) - with_ancestors(fields_of(*entries_of(found)))
+    entries = granted(entries_of(found), own_entry(permit.manager, found["apiVersion"]), as_tree(unowned))
+    return with_entries(found, entries)
+
+
+def with_earlier_empty_lists(found: Manifest, permit: Holding) -> Manifest:
+    """The object in which the lists that were empty before a permit have an owner, and so stay. An apply claims none of them."""
+    values = recorded_values(found, [permit], _containers(owned_fields(found, [permit])))
+    unowned = frozenset(field for (_, field), value in values.items() if value == []) - fields_of(*entries_of(found))
+    return with_entries(found, granted(entries_of(found), keeper(found["apiVersion"]), as_tree(unowned)))
 
 
 def removal_patch(found: Manifest, uid: str) -> list[Manifest] | None:

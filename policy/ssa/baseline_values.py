@@ -3,7 +3,7 @@
     overridden.copyhold.dev/<uid>: [["<the parent's UID>", ["f:spec", "f:hard", "f:pods"], "10"], ["", ["f:spec", "f:x"], null]]
 
 The permit records the values that it replaces. The parent records those that it leaves out of an apply, and its record wins.
-The value null means that the parent no longer renders the field.
+For a parent, the value null means that it no longer renders the field.
 Any other client is recorded as `<operation>/<field manager>`. A field has no writer if it has no value to return to.
 A record counts only if admission guards it.
 """
@@ -15,7 +15,7 @@ from typing import Any
 import orjson
 
 from apis.meta import OVERRIDDEN_PREFIX, TARGET_PREFIX, Key, Manifest, Ref, text_at
-from policy.ssa.entries import PATCHER, entries_of, field_set, granted, is_own, part_of, revoked
+from policy.ssa.entries import PATCHER, entries_of, field_set, granted, is_own, part_of, revoked, with_entries
 from policy.ssa.field_sets import Field, Fields, as_tree, fields_of, readable, with_ancestors
 from policy.ssa.ownership import Holding, Live, entry_of, extract, pointer
 from policy.ssa.payload import annotated, identity_only, itself
@@ -31,7 +31,11 @@ ABSENT = ""
 VERSION = (ABSENT, ("f:apiVersion",))
 """The key of the API version. A record has it if it names every field that ends with the permit."""
 
+NULL = object()
+"""For `with_values`: the value null, which a custom resource can store."""
+
 _NO_OWNER = "Update/"
+_MISSING = object()
 
 
 def is_client(writer: str) -> bool:
@@ -52,7 +56,8 @@ def client_values(found: Manifest, fields: Fields) -> Values:
 def unowned_values(found: Manifest, manifest: Manifest) -> Values:
     """The values that a manifest takes from no owner, such as defaults. `scale` records no owner for a default either."""
     containers = with_ancestors(fields_of(*entries_of(found)))
-    unowned = rendered(leaves(manifest) - containers, found)
+    wanted = leaves(manifest) - containers
+    unowned = rendered(wanted, found) | (wanted & nulls(found))
     if _guarded_uids(found):  # after a loss of managedFields, an equal value can be that of a permit
         unowned = frozenset(field for field in unowned if value_at(found, field) != value_at(manifest, field))
     return {(_NO_OWNER, field): value_at(found, field) for field in unowned}
@@ -80,6 +85,11 @@ def leaves(manifest: Manifest) -> Fields:
     return frozenset(_leaves(content))
 
 
+def nulls(manifest: Manifest) -> Fields:
+    """The fields that a manifest sets to null."""
+    return frozenset(field for field in leaves(manifest) if value_at(manifest, field) is None)
+
+
 def _leaves(content: Manifest, parent: Field = ()) -> Iterator[Field]:
     for key, value in content.items():
         if isinstance(value, dict):
@@ -103,7 +113,7 @@ def with_restored_owners(found: Manifest, permit: Holding) -> Manifest:
         if writer != _NO_OWNER and manager != PATCHER:
             identity = {"manager": manager, "operation": operation, "apiVersion": found["apiVersion"]}
             others = granted(others, identity, field_set([field]))
-    return found | {"metadata": found["metadata"] | {"managedFields": [*own, *others]}}
+    return with_entries(found, [*own, *others])
 
 
 def value_at(manifest: Manifest, field: Field) -> Any:
@@ -179,25 +189,27 @@ def _replaced(node: Any, field: Field, value: Any) -> Any:
     if not field:
         return value
     old = part_of(node, field[0])
-    if old is None:
+    name = field[0].removeprefix("f:")
+    if old is None and not (isinstance(node, dict) and name in node and len(field) == 1):
         return node
     new = _replaced(old, field[1:], value)
     if isinstance(node, list):
         return [new if entry == old else entry for entry in node if entry != old or new is not None]
-    name = field[0].removeprefix("f:")
-    return {key: part for key, part in node.items() if key != name} if new is None else node | {name: new}
+    if new is None:
+        return {key: part for key, part in node.items() if key != name}
+    return node | {name: None if new is NULL else new}
 
 
 def differences(before: Manifest, after: Manifest, path: tuple[str, ...] = ()) -> list[Manifest]:
     """The JSON patch between two versions. It fails if a client changes one of its values meanwhile, but not for other keys."""
     operations: list[Manifest] = []
     for key in sorted(before.keys() | after.keys()):
-        old, new, place = before.get(key), after.get(key), (*path, key)
+        old, new, place = before.get(key, _MISSING), after.get(key, _MISSING), (*path, key)
         if isinstance(old, dict) and isinstance(new, dict):
             operations += differences(old, new, place)
         elif old != new:
-            operations += [] if old is None else [{"op": "test", "path": pointer(place), "value": old}]
-            operations.append({"path": pointer(place)} | ({"op": "remove"} if new is None else {"op": "add", "value": new}))
+            operations += [] if old is None or old is _MISSING else [{"op": "test", "path": pointer(place), "value": old}]
+            operations.append({"path": pointer(place)} | ({"op": "remove"} if new is _MISSING else {"op": "add", "value": new}))
     return operations
 
 

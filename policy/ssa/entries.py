@@ -31,6 +31,11 @@ def entries_of(found: Manifest) -> Entries:
     return found["metadata"].get("managedFields") or []
 
 
+def with_entries(found: Manifest, entries: Entries) -> Manifest:
+    """The object with other entries."""
+    return found | {"metadata": found["metadata"] | {"managedFields": entries}}
+
+
 def is_own(entry: Manifest, holder: str) -> bool:
     """Whether this is the Apply entry of a parent."""
     return (entry.get("manager"), entry.get("operation")) == (field_manager(holder), "Apply") and not entry.get("subresource")
@@ -57,8 +62,12 @@ def _without_time(entry: Manifest) -> Manifest:
 
 def pinned(found: Manifest, operations: Sequence[Manifest]) -> list[Manifest]:
     """The operations, bound to this version of the object."""
-    test = {"op": "test", "path": "/metadata/resourceVersion", "value": found["metadata"]["resourceVersion"]}
-    return [test, *operations] if operations else []
+    return [version_test(found["metadata"]["resourceVersion"]), *operations] if operations else []
+
+
+def version_test(version: str) -> Manifest:
+    """The operation that binds a patch to a resourceVersion."""
+    return {"op": "test", "path": "/metadata/resourceVersion", "value": version}
 
 
 def unpinned(operations: Sequence[Manifest], live: Live) -> list[Manifest]:

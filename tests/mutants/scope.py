@@ -75,6 +75,7 @@ SCOPE = {
     "policy.ssa.overriding": "*",
     "policy.ssa.baseline_values": "*",
     "policy.ssa.added_fields": "*",
+    "policy.ssa.shared_maps": "*",
     "policy.upgrade.annotations": "with_listed_fields listed_fields _shared_fields",
     "policy.plan.writing.overrides": "*",
     "policy.plan.ownership.takeovers": "unfinished was_taken",

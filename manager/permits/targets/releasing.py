@@ -8,9 +8,9 @@ from weakref import WeakValueDictionary
 from apis.meta import Key
 from apis.problems import Blocked, Invalid, TooLarge
 from apis.reasons import Reason
-from manager.permits.targets.restoring import restore
+from manager.permits.targets.restoring import rejected_end, restore
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
-from manager.reconcile.actions.removing import apply_nothing, leave_behind, prepare_release, read_for_release, remove
+from manager.reconcile.actions.removing import apply_nothing, prepare_release, read_for_release, remove
 from manager.reconcile.applying.ssa import (
     actor_for,
     check_unchanged,
@@ -58,11 +58,13 @@ async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) ->
 
     try:
         return await apply_nothing(options, owner, decision)
-    except Invalid:
+    except TooLarge:
+        raise
+    except Invalid as problem:
         # The other permit has not applied the content, so there is no access to continue.
         if decision.item.proving(Proof.SUCCESSOR):
             return await remove(options, owner, decision)
-        return await leave_behind(options, owner, decision)
+        raise rejected_end(decision, problem) from None  # the server's message may quote the content
 
 
 def _has_entry(decision: Decision, owner: Owner) -> bool:

@@ -32,12 +32,12 @@ async def restore(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     except TooLarge:
         raise
     except Invalid as problem:
-        raise _unrestored(decision, problem) from None  # the server's message may quote the content
+        raise rejected_end(decision, problem) from None  # the server's message may quote the content
     return decision
 
 
-def _unrestored(decision: Decision, problem: Invalid) -> Blocked:
-    """A release would remove the fields, such as a limit. The permit therefore keeps them, and reports that."""
+def rejected_end(decision: Decision, problem: Invalid) -> Blocked:
+    """The problem of an object that is invalid without the permit's values. The permit keeps them, and reports that."""
     fields = f" because of {some(sorted(problem.fields))}" if isinstance(problem, Rejected) and problem.fields else ""
     by_hand = f"run `{release_command(decision.key)} --force`, and then edit or recreate the object"
     message = f"the API server rejects the earlier values{fields}: undo the change that needs the permit's values, or {by_hand}"

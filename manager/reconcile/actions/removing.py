@@ -1,5 +1,6 @@
 """The actions that prune a target: delete, release and orphan."""
 
+from contextlib import suppress
 from dataclasses import replace
 
 import orjson
@@ -27,11 +28,12 @@ from policy.plan.ownership.returning import may_return, orphan_digest
 from policy.plan.records import settle
 from policy.plan.rules import after_delete
 from policy.plan.writing.write_options import has_merged, member
-from policy.ssa.entries import entries_of, pinned, replacing
+from policy.ssa.entries import entries_of, pinned, replacing, version_test
 from policy.ssa.hand_over import before_release
 from policy.ssa.merge_lists import leave
 from policy.ssa.ownership import Holding, field_manager, observe, orphan_patch, pointer, without_owner
 from policy.ssa.payload import identity_only
+from policy.ssa.shared_maps import emptying_patch, without_shared_maps
 
 REQUIRED_FIELDS = "the applied fields stay, because the object would be invalid without them: edit or delete it by hand"
 
@@ -81,11 +83,17 @@ async def read_for_release(options: ExecuteOptions, owner: Owner, decision: Deci
 
 
 async def prepare_release(options: ExecuteOptions, owner: Owner, decision: Decision, found: Manifest, safe: Manifest) -> Decision:
-    """Write the managedFields of `safe`, and remove the parent's entries of merged lists. Returns the decision for the result."""
+    """Write the managedFields of `safe`, and remove the content that an apply cannot. Returns the decision for the result."""
+    safe = without_shared_maps(safe, owner.manager)
     operations = replacing(found, entries_of(safe)) + leave(safe, member(decision, owner))
     if decision.labels_orphan:
         operations += _orphan_label(found)
-    return await patch(options.cluster, owner, decision, pinned(found, operations)) or decision
+    decision = await patch(options.cluster, owner, decision, pinned(found, operations)) or decision
+
+    if emptying := emptying_patch(safe, owner.manager):
+        with suppress(Invalid):  # the release reports that the object needs the fields
+            return await patch(options.cluster, owner, decision, [version_test(version_for(decision)), *emptying]) or decision
+    return decision
 
 
 async def apply_nothing(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:

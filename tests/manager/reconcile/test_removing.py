@@ -117,12 +117,17 @@ async def test_a_target_with_merged_lists_is_not_released_without_a_read(scene):
         await perform(scene, release, scene.add_target(MAP, parent(), annotations={f"{LISTS_PREFIX}{ME}": "{}"}))
 
 
-@pytest.mark.parametrize(("successor", "verb"), [(False, "patch"), (True, "delete")])
-async def test_an_invalid_release_deletes_only_the_target_that_a_permit_leaves_to_its_successor(scene, successor, verb):
+async def test_an_invalid_release_deletes_the_target_that_a_permit_leaves_to_its_successor(scene):
     scene.cluster.problems["apply"] = IMMUTABLE
-    facts = {"managed_by": (hold(OTHER),), "proof": Proof.SUCCESSOR} if successor else {}
-    await perform(scene, release, scene.add_target(MAP, parent()), PERMIT, **facts)
-    assert scene.cluster.sent == [(verb, ACCOUNT, ME)]
+    await perform(scene, release, scene.add_target(MAP, parent()), PERMIT, managed_by=(hold(OTHER),), proof=Proof.SUCCESSOR)
+    assert scene.cluster.sent == [("delete", ACCOUNT, ME)]
+
+
+async def test_an_invalid_release_keeps_any_other_target_with_its_permit(scene):
+    scene.cluster.problems["apply"] = IMMUTABLE
+    with pytest.raises(Blocked, match="copyhold release ConfigMap settings"):
+        await perform(scene, release, scene.add_target(MAP, parent()), PERMIT)
+    assert scene.cluster.sent == []
 
 
 async def test_an_invalid_release_reports_the_target_as_left_behind(scene):

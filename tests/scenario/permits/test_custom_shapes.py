@@ -3,15 +3,15 @@
 import pytest
 
 from tests.scenario.cases import widgets
-from tests.scenario.permits.actions import expire, given
+from tests.scenario.permits.actions import expire, given, pass_time, said
 from tests.support.permit.earlier_values import offer
 from tests.support.stage import group
 
-pytestmark = [pytest.mark.e2e, pytest.mark.essential(only="free-create")]
-
 NUMBER = {"type": "integer"}
 SIZED = {"type": "object", "properties": {"size": NUMBER, "more": NUMBER}}
-NAMED = {"type": "object", "required": ["name"], "properties": {"name": {"type": "string"}, "size": NUMBER}}
+NULLABLE = NUMBER | {"nullable": True}
+ENTRY = {"name": {"type": "string"}, "size": NUMBER, "most": NULLABLE, "sized": SIZED}
+NAMED = {"type": "object", "required": ["name"], "properties": ENTRY}
 FREE = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
 SPEC = FREE | {
     "properties": {
@@ -19,6 +19,11 @@ SPEC = FREE | {
         "teams": {"type": "object", "additionalProperties": SIZED},
         "atomic": SIZED | {"x-kubernetes-map-type": "atomic"},
         "named": {"type": "array", "items": NAMED, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"]},
+        "set": {"type": "array", "items": NUMBER, "x-kubernetes-list-type": "set"},
+        "sized": SIZED,
+        "defaulted": {"type": "object", "properties": {"size": NUMBER, "more": NUMBER | {"default": 2}}},
+        "nullable": NULLABLE,
+        "required": SIZED | {"required": ["size"]},
     },
 }
 SCHEMAS = {"declared": {"type": "object", "properties": {"spec": SPEC}}, "free": FREE}
@@ -38,10 +43,31 @@ SHAPES = {
     "map-of-objects": ({"teams": {"shop": {"size": 1}}}, {"teams": {"shop": {"size": 9}}}),
     "atomic-map": ({"atomic": {"size": 1, "more": 2}}, {"atomic": {"size": 9}}),
     "list-entry": ({"named": [{"name": "a", "size": 1}]}, {"named": [{"name": "a", "size": 9}]}),
+    "empty-list": ({"named": []}, {"named": [{"name": "a", "size": 9}]}),
+    "empty-set": ({"set": []}, {"set": [9]}),
+    "empty-object": ({"sized": {}}, {"sized": {"size": 9}}),
+    "empty-free-map": ({"free": {}}, {"free": {"a": {"size": 9}}}),
+    "empty-undeclared-map": ({"values": {}}, {"values": {"size": 9}}),
+    "empty-spec": ({}, {"size": 9}),
+    "defaults": ({"size": 1}, {"defaulted": {"size": 9}}),
+    "to-null": ({"values": {"size": 1, "more": 2}}, {"values": {"size": None}}),
+    "list-to-null": ({"values": {"sizes": [1], "more": 2}}, {"values": {"sizes": None}}),
+    "from-null": ({"values": {"size": None, "more": 2}}, {"values": {"size": 9}}),
+    "null-in-entry": ({"named": [{"name": "a", "most": 1}]}, {"named": [{"name": "a", "most": None}]}),
+    "empty-in-entry": ({"named": [{"name": "a", "sized": {}}]}, {"named": [{"name": "a", "sized": {"size": 9}}]}),
+    "added-null": ({"values": {"size": 1}}, {"values": {"more": None}}),
+    "to-nullable": ({"nullable": 1}, {"nullable": None}),
+    "from-nullable": ({"nullable": None}, {"nullable": 9}),
 }
 """The spec of a Widget before the permit, and the spec that the permit applies."""
 
 
+def install(stage, schema):
+    widgets.install(stage, widgets.definition(stage, widgets.version() | {"schema": {"openAPIV3Schema": SCHEMAS[schema]}}))
+
+
+@pytest.mark.e2e(but="declared-create")
+@pytest.mark.essential(only="declared-create")
 @pytest.mark.parametrize("writer", ["create", "apply", "parent", "unknown"])
 @pytest.mark.parametrize("schema", SCHEMAS)
 def test_each_spec_returns(permits, schema, writer):
@@ -49,7 +75,7 @@ def test_each_spec_returns(permits, schema, writer):
         return {each["metadata"]["name"]: stage.read(each).get("spec") for each in originals}
 
     stage = permits.stage
-    widgets.install(stage, widgets.definition(stage, widgets.version() | {"schema": {"openAPIV3Schema": SCHEMAS[schema]}}))
+    install(stage, schema)
     originals = [widgets.widget(stage, name, before, permits.home) for name, (before, _) in SHAPES.items()]
     stage.manager(permits=True)
     if writer == "parent":
@@ -66,4 +92,70 @@ def test_each_spec_returns(permits, schema, writer):
     permit = given(permits, offer(permits, *(widgets.widget(stage, name, spec) for name, (_, spec) in SHAPES.items())))
     assert [name for name, spec in specs().items() if spec == before[name]] == ["same-value"]
     expire(permits, permit)
-    assert [f"{name}: {spec}" for name, spec in specs().items() if spec != before[name]] == []
+    assert "\n".join(f"{name}: {spec}" for name, spec in specs().items() if spec != before[name]) == ""
+
+
+EDITS = {
+    "key-in-added-map": (
+        ({"values": {"size": 1}}, {"values": {"new": {"size": 9}}}),
+        ({"values": {"new": {"more": 2}}}, {"values": {"size": 1, "new": {"more": 2}}}),
+    ),
+    "key-in-added-object": (({"size": 1}, {"sized": {"size": 9}}), ({"sized": {"more": 2}}, {"size": 1, "sized": {"more": 2}})),
+    "key-in-empty-map": (({"free": {}}, {"free": {"size": 9}}), ({"free": {"more": 2}}, {"free": {"more": 2}})),
+    "entry-in-empty-set": (({"set": []}, {"set": [9]}), ({"set": [9, 2]}, {"set": [2]})),
+    "last-entry-removed": (({"set": [1]}, {"set": [9]}), ({"set": [9]}, {"set": []})),
+    "last-key-removed": (({"sized": {"more": 2}}, {"sized": {"size": 9}}), ({"sized": {"more": None}}, {"sized": {}})),
+}
+"""A row of `SHAPES`, then a user's merge patch during the permit, and the spec after the end."""
+
+
+@pytest.mark.essential
+def test_the_end_keeps_the_edits_of_a_user(permits):
+    stage = permits.stage
+    install(stage, "declared")
+    stage.manager(permits=True)
+    objects = {name: widgets.widget(stage, name, before, permits.home) for name, ((before, _), _) in EDITS.items()}
+    for each in objects.values():
+        stage.api.create(each).expect(201)
+    targets = (widgets.widget(stage, name, spec) for name, ((_, spec), _) in EDITS.items())
+    permit = given(permits, offer(permits, *targets, protect=False))
+
+    for name, (_, (edit, _)) in EDITS.items():
+        stage.api.merge_patch(objects[name], {"spec": edit}).expect(200)
+    expire(permits, permit)
+    assert {name: stage.read(each)["spec"] for name, each in objects.items()} == {name: row[1][1] for name, row in EDITS.items()}
+
+
+@pytest.mark.e2e
+def test_a_deleted_parent_keeps_the_edits_of_a_user_too(stage):
+    install(stage, "declared")
+    stage.manager()
+    objects = {name: widgets.widget(stage, name, before, stage.home) for name, ((before, _), _) in EDITS.items()}
+    for each in objects.values():
+        stage.api.create(each).expect(201)
+    targets = (widgets.widget(stage, name, spec, stage.home) for name, ((_, spec), _) in EDITS.items())
+    parent = stage.global_resource("widgets", group(*targets, policy={"creation": "Merge", "protect": False}), scope="None")
+    stage.ready(parent)
+
+    for name, (_, (edit, _)) in EDITS.items():
+        stage.api.merge_patch(objects[name], {"spec": edit}).expect(200)
+    stage.delete(parent)
+    stage.gone(parent)
+    assert {name: stage.read(each)["spec"] for name, each in objects.items()} == {name: row[1][1] for name, row in EDITS.items()}
+
+
+@pytest.mark.e2e
+def test_a_field_that_the_key_of_a_user_requires_is_reported_and_ends_after_that_key(permits):
+    stage = permits.stage
+    install(stage, "declared")
+    manager = stage.manager(permits=True)
+    stage.api.create(widget := widgets.widget(stage, "web", {"size": 1}, permits.home)).expect(201)
+    permit = given(permits, offer(permits, widgets.widget(stage, "web", {"required": {"size": 9}}), protect=False))
+    stage.api.merge_patch(widget, {"spec": {"required": {"more": 2}}}).expect(200)
+    permits.patch(permit, phase="Expired").expect(200)
+    assert "spec.required.size" in said(stage.becomes(permit, lambda live: said(live)[0] == "RevocationIncomplete"))[1]
+
+    stage.api.merge_patch(widget, {"spec": {"required": {"more": None}}}).expect(200)
+    pass_time(manager, minutes=1)
+    stage.becomes(permit, lambda live: said(live)[0] == "Expired")
+    assert stage.read(widget)["spec"] == {"size": 1}
