@@ -39,7 +39,7 @@ from policy.ssa.baseline_values import (
     with_values,
 )
 from policy.ssa.entries import entries_of, pinned
-from policy.ssa.field_sets import Fields, fields_of, readable
+from policy.ssa.field_sets import Fields, containers_of, fields_of, is_entry, readable
 from policy.ssa.list_order import in_live_order
 from policy.ssa.overriding import changed_fields
 from policy.ssa.ownership import Holding, Live, summarize
@@ -157,9 +157,16 @@ def restoring_patch(item: Item, found: Manifest, mine: Holding) -> list[Manifest
     recorded = returning_values(found, [mine], _ending_fields(item, found, mine) - owned_fields(found, parents))
     if parents:
         recorded = {(writer, field): value for (writer, field), value in recorded.items() if is_client(writer)}
-    stored_nulls = {field: NULL for writer, field in recorded if is_client(writer) and field[-1].startswith("f:")}
-    restored = with_values(found, stored_nulls | {field: value for (_, field), value in recorded.items() if value is not None})
+    values = {field: value for (_, field), value in recorded.items() if value is not None}
+    restored = with_values(found, dict.fromkeys(_earlier_nulls(found, mine, recorded), NULL) | values)
     return pinned(found, differences(found, restored))
+
+
+def _earlier_nulls(found: Manifest, mine: Holding, recorded: Values) -> Fields:
+    """The fields that a client had set to null, unless they now have keys of another client."""
+    filled = containers_of(fields_of(*entries_of(found)) - owned_fields(found, [mine]))
+    of_clients = (field for (writer, field), value in recorded.items() if is_client(writer) and value is None)
+    return frozenset(field for field in of_clients if field[-1].startswith("f:")) - filled
 
 
 def _ending_fields(item: Item, found: Manifest, mine: Holding) -> Fields:
@@ -191,7 +198,7 @@ def removals_before_end(item: Item, owner: Owner, found: Manifest) -> list[Manif
     if mine is None or not _is_guarded(item, owner, mine):
         return []
     ending = without_marks(ending_fields(with_restored_owners(found, mine), mine, _other_parents(item)))
-    removable = (field for field in ending if field[-1].startswith("k:") or not isinstance(value_at(found, field), dict))
+    removable = (field for field in ending if is_entry(field) or not isinstance(value_at(found, field), dict))
     return differences(found, with_values(found, dict.fromkeys(sorted(removable))))
 
 

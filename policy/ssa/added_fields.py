@@ -35,7 +35,7 @@ from policy.ssa.entries import (
     revoked,
     with_entries,
 )
-from policy.ssa.field_sets import Field, Fields, as_tree, fields_of, is_content, with_ancestors, within
+from policy.ssa.field_sets import Field, Fields, as_tree, containers_of, fields_of, is_content, is_entry, with_ancestors, within
 from policy.ssa.origin import PERMIT_MANAGER
 from policy.ssa.ownership import Holding, entry_of, own_marks, pointer
 from policy.ssa.permit_marks import PermitMarks, permit_marks
@@ -60,9 +60,9 @@ def with_added_fields(body: Manifest, uid: str, before: Manifest, after: Manifes
         is_entered = field in containers and type(value_at(before, field)) is type(value_at(after, field))
         return not is_entered and value_at(before, field) != value_at(after, field)
 
-    containers = _containers(applied)
+    containers = containers_of(applied)
     added = frozenset(filter(ends, applied)) - {field for _, field in values}
-    entries = [field for field in added if _is_entry(field)]
+    entries = [field for field in added if is_entry(field)]
     values |= {(ABSENT, field): None for field in added if not within([field[:-1]], entries)}
     if can_store:
         values = with_unowned_values(values, before, added - temporary)
@@ -74,7 +74,7 @@ def with_added_fields(body: Manifest, uid: str, before: Manifest, after: Manifes
 def ending_fields(found: Manifest, permit: Holding, parents: Collection[Holding]) -> Fields:
     """The fields that a permit has added or replaced, and that none of the other `parents` owns."""
     recorded = _recorded(found, permit.parent)
-    entries = filter(_is_entry, recorded)
+    entries = filter(is_entry, recorded)
     owned = owned_fields(found, [permit])
     return ((owned & recorded) | within(owned, entries)) - with_ancestors(owned_fields(found, parents))
 
@@ -82,7 +82,7 @@ def ending_fields(found: Manifest, permit: Holding, parents: Collection[Holding]
 def without_later_owners(found: Manifest, permit: Holding, parents: Collection[Holding]) -> Manifest:
     """The object in which a permit alone owns what it has added, apart from the fields of the other `parents`."""
     ending = ending_fields(found, permit, parents)
-    list_entries = [field for field in ending if _is_entry(field)]  # with their defaults
+    list_entries = [field for field in ending if is_entry(field)]  # with their defaults
     transfer = Transfer(lambda entry: ending | within(fields_of(entry), list_entries), from_subresources=True)
     return inherited(found, own_entry(permit.manager, found["apiVersion"]), transfer)
 
@@ -90,7 +90,7 @@ def without_later_owners(found: Manifest, permit: Holding, parents: Collection[H
 def with_defaults_of_added_maps(found: Manifest, permit: Holding) -> Manifest:
     """The object in which a permit owns the unowned keys of the maps that it has added. They would keep such a map."""
     record = stored_record(found, permit.parent)
-    containers = _containers(owned_fields(found, [permit]))
+    containers = containers_of(owned_fields(found, [permit]))
     maps = [field for writer, field in record if writer == ABSENT and field in containers and is_content(field)]
     keys = {(*field, f"f:{key}") for field in maps if isinstance(value := value_at(found, field), dict) for key in value}
     unowned = frozenset(keys) - with_ancestors(fields_of(*entries_of(found)))
@@ -100,7 +100,7 @@ def with_defaults_of_added_maps(found: Manifest, permit: Holding) -> Manifest:
 
 def with_earlier_empty_lists(found: Manifest, permit: Holding) -> Manifest:
     """The object in which the lists that were empty before a permit have an owner, and so stay. An apply claims none of them."""
-    values = recorded_values(found, [permit], _containers(owned_fields(found, [permit])))
+    values = recorded_values(found, [permit], containers_of(owned_fields(found, [permit])))
     unowned = frozenset(field for (_, field), value in values.items() if value == []) - fields_of(*entries_of(found))
     return with_entries(found, granted(entries_of(found), keeper(found["apiVersion"]), as_tree(unowned)))
 
@@ -114,7 +114,7 @@ def removal_patch(found: Manifest, uid: str) -> list[Manifest] | None:
     fields = None if permit is None else _complete_record(found, permit)
     if permit is None or fields is None:
         return None
-    containers = _containers(fields)
+    containers = containers_of(fields)
     if any(_is_merged_list(found, field) for field in fields - containers):  # other clients may have added entries
         return None
 
@@ -156,14 +156,6 @@ def _applied(found: Manifest, uid: str) -> Fields:
 
 def _permits(found: Manifest) -> dict[str, PermitMarks]:
     return {permit.uid: permit for permit in permit_marks(Ref.of(found).key, found["metadata"])}
-
-
-def _containers(fields: Fields) -> Fields:
-    return with_ancestors(field[:-1] for field in fields)
-
-
-def _is_entry(field: Field) -> bool:
-    return field[-1].startswith("k:")
 
 
 def _owns(entries: Entries, field: Field) -> bool:

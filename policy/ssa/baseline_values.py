@@ -16,7 +16,7 @@ import orjson
 
 from apis.meta import OVERRIDDEN_PREFIX, TARGET_PREFIX, Key, Manifest, Ref, text_at
 from policy.ssa.entries import PATCHER, entries_of, field_set, granted, is_own, part_of, revoked, with_entries
-from policy.ssa.field_sets import Field, Fields, as_tree, fields_of, readable, with_ancestors
+from policy.ssa.field_sets import Field, Fields, as_tree, containers_of, fields_of, readable, with_ancestors
 from policy.ssa.ownership import Holding, Live, entry_of, extract, pointer
 from policy.ssa.payload import annotated, identity_only, itself
 from policy.ssa.permit_marks import permit_marks
@@ -75,7 +75,7 @@ def unrecorded_values(found: Manifest, manifest: Manifest, manager: str) -> Valu
     if manager.rpartition("/")[2] in _guarded_uids(found):
         return {}
     applied = rendered(fields_of({"fieldsV1": entry_of(found, manager)}), manifest)
-    return {(_NO_OWNER, field): value_at(found, field) for field in applied - with_ancestors(field[:-1] for field in applied)}
+    return {(_NO_OWNER, field): value_at(found, field) for field in applied - containers_of(applied)}
 
 
 def leaves(manifest: Manifest) -> Fields:
@@ -215,6 +215,13 @@ def differences(before: Manifest, after: Manifest, path: tuple[str, ...] = ()) -
 
 def restoring_apply(found: Manifest, parent: Holding, values: Mapping[Field, Any], version: str) -> Manifest:
     """An apply for the parent's field manager that keeps its fields, and takes these back. It is pinned to a `version`."""
-    body = extract(with_values(found, values), as_tree(owned_fields(found, [parent]).union(values)))
+    fields = owned_fields(found, [parent]).union(values)
+    body = extract(with_values(found, {**_empty_containers(found, fields), **values}), as_tree(fields))
     identity = identity_only(Ref.of(found), found["metadata"]["uid"], version)
     return body | {"metadata": body["metadata"] | identity["metadata"]}
+
+
+def _empty_containers(found: Manifest, fields: Fields) -> dict[Field, Any]:
+    """An empty value for each of these fields whose content belongs only to other clients, such as an applied `{}`."""
+    filled = (fields - containers_of(fields)) & containers_of(fields_of(*entries_of(found)))
+    return {field: type(value)() for field in filled if isinstance(value := value_at(found, field), dict | list)}

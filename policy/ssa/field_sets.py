@@ -49,6 +49,11 @@ def with_ancestors(fields: Iterable[Field]) -> Fields:
     return frozenset(field[:length] for field in fields for length in range(1, len(field) + 1))
 
 
+def containers_of(fields: Iterable[Field]) -> Fields:
+    """The maps, lists and list entries that contain these fields."""
+    return with_ancestors(field[:-1] for field in fields)
+
+
 def within(fields: Iterable[Field], roots: Iterable[Field]) -> Fields:
     """The fields that are one of the roots, or are below one."""
     known = set(roots)
@@ -63,6 +68,11 @@ def named(*paths: str) -> Fields:
 def is_content(field: Field) -> bool:
     """Whether a field is outside the metadata and the status."""
     return field[0] not in ("f:metadata", "f:status")
+
+
+def is_entry(field: Field) -> bool:
+    """Whether a field is an entry of a list with keys."""
+    return field[-1].startswith("k:")
 
 
 def key_of(field: Field) -> str:

@@ -5,7 +5,7 @@ from collections.abc import Collection
 from apis.meta import Manifest
 from policy.ssa.baseline_values import value_at
 from policy.ssa.entries import entries_of, is_own, keeper, own_entry
-from policy.ssa.field_sets import Field, Fields, fields_of, named, with_ancestors, within
+from policy.ssa.field_sets import Field, Fields, containers_of, fields_of, named, with_ancestors, within
 from policy.ssa.merge_lists import merged_paths
 from policy.ssa.ownership import MANAGER_PREFIX, entry_of, field_manager
 from policy.ssa.payload import Desired, digest_of
@@ -82,7 +82,7 @@ def _dropped(found: Manifest, desired: Desired, holder: str) -> Fields:
 def changed_fields(found: Manifest, desired: Desired, fields: Fields) -> Fields:
     """Those of the fields that the manifest replaces with another value. A merged list keeps its other entries instead."""
     manifest = desired.manifest
-    containers = with_ancestors(field[:-1] for field in fields)
+    containers = containers_of(fields)
     merged = named(*desired.policy.merge_lists)
 
     def is_replaced(field: Field) -> bool:

@@ -7,7 +7,18 @@ list that it empties into null, which the schema of a custom resource rejects.
 from apis.meta import Manifest
 from policy.ssa.baseline_values import differences, value_at, with_values
 from policy.ssa.entries import entries_of, is_own, with_entries, with_unowned_keys_kept
-from policy.ssa.field_sets import Field, Fields, as_tree, fields_of, is_content, named, with_ancestors
+from policy.ssa.field_sets import (
+    Field,
+    Fields,
+    as_tree,
+    containers_of,
+    fields_of,
+    is_content,
+    is_entry,
+    named,
+    with_ancestors,
+    within,
+)
 from policy.ssa.merge_lists import merged_paths
 
 
@@ -15,7 +26,7 @@ def without_shared_maps(found: Manifest, holder: str) -> Manifest:
     """The object in which a parent owns only its keys of the maps in which another client has a key."""
     entries = entries_of(found)
     theirs = fields_of(*(entry for entry in entries if not is_own(entry, holder)))
-    shared = {field for field in with_ancestors(field[:-1] for field in theirs) if _is_named_content(field)} - theirs
+    shared = {field for field in containers_of(theirs) if _is_named_content(field)} - theirs
 
     def narrowed(entry: Manifest) -> Manifest:
         fields = fields_of(entry) if is_own(entry, holder) else frozenset()
@@ -31,9 +42,11 @@ def _is_named_content(field: Field) -> bool:
 def emptying_patch(found: Manifest, holder: str) -> list[Manifest]:
     """The JSON patch that empties each map or list of another client in which only the parent has content."""
     entries = with_unowned_keys_kept(found, holder)
+    mine = fields_of(*(entry for entry in entries if is_own(entry, holder)))
     theirs = fields_of(*(entry for entry in entries if not is_own(entry, holder)))
+    theirs -= within(theirs, filter(is_entry, mine - theirs))  # a list entry is removed with all its fields
     merged = named(*merged_paths(found, holder.rpartition("/")[2]))
-    falling = with_ancestors(fields_of(*(entry for entry in entries if is_own(entry, holder)))) - with_ancestors(theirs | merged)
+    falling = with_ancestors(mine) - with_ancestors(theirs | merged)
 
     ended = found
     for container in filter(_is_named_content, {field[:-1] for field in falling} & theirs):

@@ -58,12 +58,12 @@ async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) ->
 
     try:
         return await apply_nothing(options, owner, decision)
-    except TooLarge:
-        raise
     except Invalid as problem:
         # The other permit has not applied the content, so there is no access to continue.
         if decision.item.proving(Proof.SUCCESSOR):
             return await remove(options, owner, decision)
+        if isinstance(problem, TooLarge):
+            raise
         raise rejected_end(decision, problem) from None  # the server's message may quote the content
 
 

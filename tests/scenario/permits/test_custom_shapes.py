@@ -5,6 +5,8 @@ import pytest
 from tests.scenario.cases import widgets
 from tests.scenario.permits.actions import expire, given, pass_time, said
 from tests.support.permit.earlier_values import offer
+from tests.support.permit.exceptions import FORCED
+from tests.support.permit.follow_ups import TERMS
 from tests.support.stage import group
 
 NUMBER = {"type": "integer"}
@@ -21,7 +23,7 @@ SPEC = FREE | {
         "named": {"type": "array", "items": NAMED, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"]},
         "set": {"type": "array", "items": NUMBER, "x-kubernetes-list-type": "set"},
         "sized": SIZED,
-        "defaulted": {"type": "object", "properties": {"size": NUMBER, "more": NUMBER | {"default": 2}}},
+        "defaulted": {"type": "object", "properties": {"size": NUMBER, "most": NUMBER, "more": NUMBER | {"default": 2}}},
         "nullable": NULLABLE,
         "required": SIZED | {"required": ["size"]},
     },
@@ -48,6 +50,7 @@ SHAPES = {
     "empty-object": ({"sized": {}}, {"sized": {"size": 9}}),
     "empty-free-map": ({"free": {}}, {"free": {"a": {"size": 9}}}),
     "empty-undeclared-map": ({"values": {}}, {"values": {"size": 9}}),
+    "empty-beside-value": ({"size": 1, "sized": {}, "free": {}}, {"size": 9, "sized": {"size": 9}, "free": {"size": 9}}),
     "empty-spec": ({}, {"size": 9}),
     "defaults": ({"size": 1}, {"defaulted": {"size": 9}}),
     "to-null": ({"values": {"size": 1, "more": 2}}, {"values": {"size": None}}),
@@ -101,6 +104,14 @@ EDITS = {
         ({"values": {"new": {"more": 2}}}, {"values": {"size": 1, "new": {"more": 2}}}),
     ),
     "key-in-added-object": (({"size": 1}, {"sized": {"size": 9}}), ({"sized": {"more": 2}}, {"size": 1, "sized": {"more": 2}})),
+    "key-in-null": (
+        ({"values": {"new": None}}, {"values": {"new": {"size": 9}}}),
+        ({"values": {"new": {"more": 2}}}, {"values": {"new": {"more": 2}}}),
+    ),
+    "key-in-only-entry": (
+        ({"named": []}, {"named": [{"name": "a", "size": 9}]}),
+        ({"named": [{"name": "a", "size": 9, "most": 2}]}, {"named": []}),
+    ),
     "key-in-empty-map": (({"free": {}}, {"free": {"size": 9}}), ({"free": {"more": 2}}, {"free": {"more": 2}})),
     "entry-in-empty-set": (({"set": []}, {"set": [9]}), ({"set": [9, 2]}, {"set": [2]})),
     "last-entry-removed": (({"set": [1]}, {"set": [9]}), ({"set": [9]}, {"set": []})),
@@ -134,7 +145,7 @@ def test_a_deleted_parent_keeps_the_edits_of_a_user_too(stage):
     for each in objects.values():
         stage.api.create(each).expect(201)
     targets = (widgets.widget(stage, name, spec, stage.home) for name, ((_, spec), _) in EDITS.items())
-    parent = stage.global_resource("widgets", group(*targets, policy={"creation": "Merge", "protect": False}), scope="None")
+    parent = stage.global_resource("widgets", group(*targets, policy=FORCED | {"protect": False}), scope="None")
     stage.ready(parent)
 
     for name, (_, (edit, _)) in EDITS.items():
@@ -158,4 +169,19 @@ def test_a_field_that_the_key_of_a_user_requires_is_reported_and_ends_after_that
     stage.api.merge_patch(widget, {"spec": {"required": {"more": None}}}).expect(200)
     pass_time(manager, minutes=1)
     stage.becomes(permit, lambda live: said(live)[0] == "Expired")
+    assert stage.read(widget)["spec"] == {"size": 1}
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("order", [(0, 1), (1, 0)], ids=["first-first", "last-first"])
+def test_a_map_that_two_permits_have_added_ends_with_the_last_one(permits, order):
+    stage = permits.stage
+    install(stage, "declared")
+    stage.manager(permits=True)
+    stage.api.create(widget := widgets.widget(stage, "web", {"size": 1}, permits.home)).expect(201)
+    targets = {key: widgets.widget(stage, "web", {"defaulted": {key: 9}}) for key in ("size", "most")}
+    templates = [permits.global_template(key, group(target, policy=FORCED), **TERMS) for key, target in targets.items()]
+    active = [given(permits, template) for template in templates]
+    for position in order:
+        expire(permits, active[position])
     assert stage.read(widget)["spec"] == {"size": 1}
