@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from manager.controller.triggers import Triggers
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Event, Resource
 from tests.support.stage import Stage, config_map, group
@@ -51,3 +52,15 @@ def test_a_ready_parent_covers_the_tenancy_that_was_created_before_it(
     parent = stage.global_resource("late", group(config_map("settings")), tenantSelector={"matchLabels": {"of": stage.mark}})
     stage.ready(parent)
     stage.read(config_map("settings", namespace=space))
+
+
+def test_a_parent_is_created_after_the_triggers_of_the_earlier_tenancy(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A later trigger would start an urgent batch in the first reconcile, and change the order of its writes."""
+    triggered: set[str] = set()
+    monkeypatch.setattr("manager.controller.informers.BATCH_DELAY", 0.2)
+    monkeypatch.setattr(Triggers, "places", lambda _self, namespaces, tenants, _before: triggered.update(namespaces, tenants))
+    stage.manager()
+    tenant = stage.tenant()
+    space = stage.namespace("space", tenant)
+    stage.catch_up()
+    assert {tenant, space} <= triggered

@@ -230,11 +230,17 @@ class RunningController:
         self.call(lambda controller: controller.idle())
 
     def has_cached(self, manifest: Manifest) -> bool:
-        """Whether the controller's cache has this Namespace or Tenant."""
-        assert self.controller is not None
-        cache, metadata = self.controller.cache, manifest["metadata"]
-        found = (cache.tenants if manifest["kind"] == "Tenant" else cache.namespaces).get(metadata["name"])
-        return found is not None and found["metadata"]["uid"] == metadata["uid"]
+        """Whether the controller has cached this Namespace or Tenant, and has queued the parents that its event affects."""
+        metadata = manifest["metadata"]
+        is_tenant = manifest["kind"] == "Tenant"
+
+        async def processed(controller: Controller) -> bool:
+            cached = controller.cache.tenants if is_tenant else controller.cache.namespaces
+            pending = controller.informers._tenants if is_tenant else controller.informers._namespaces
+            found = cached.get(metadata["name"])
+            return found is not None and found["metadata"]["uid"] == metadata["uid"] and metadata["name"] not in pending
+
+        return self.call(processed)
 
     def knows_the_end(self, namespace: str) -> None:
         """Wait until the controller has seen that a namespace is terminating. Until then, it may write there."""

@@ -68,7 +68,7 @@ class Stage:
         return body
 
     def catch_up(self) -> None:
-        """Wait until the running controllers have cached the Namespaces and Tenants created so far.
+        """Wait until the running controllers have processed the Namespaces and Tenants created so far.
 
         Watches of different kinds are not ordered. A parent that overtakes its namespace is Ready without the targets there.
         """
