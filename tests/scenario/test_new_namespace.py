@@ -2,6 +2,7 @@
 
 import pytest
 
+from manager.reconcile.planning.plan_context import NO_UNIT
 from tests.support.api import eventually, ref
 from tests.support.interleaving import Interleaved
 from tests.support.scenario.request_counts import requests
@@ -60,6 +61,8 @@ def test_a_restart_before_the_report_loses_no_target(stage, served):
     it.manager.call(_drop_reports)
     second = stage.namespace("second", tenant)
     eventually(lambda: writes(it).count("ConfigMap") == PARENTS)
+    stage.namespace("unrelated")
+    stage.catch_up()
     it.manager.idle()
     assert 1 in [stage.read(parent)["status"]["size"] for parent in parents]
 
@@ -71,4 +74,7 @@ def test_a_restart_before_the_report_loses_no_target(stage, served):
 
 
 async def _drop_reports(controller):
+    """An event of any other namespace triggers a report too, such as the deletion of an earlier test's."""
+    add = controller.queue.add
     controller.queue.later = lambda *_: None
+    controller.queue.add = lambda uid, units=None: None if units == {NO_UNIT} else add(uid, units)
