@@ -84,6 +84,7 @@ def test_an_exception_neither_keeps_nor_creates_its_target_but_overrides_it_agai
 
 
 @pytest.mark.e2e
+@pytest.mark.essential
 def test_an_orphan_gets_the_values_from_before_the_permit(permits):
     def web(replicas, **container):
         labels = {"app": "web"}
@@ -95,7 +96,7 @@ def test_an_orphan_gets_the_values_from_before_the_permit(permits):
     it.render(quota(pods="10", services="3"), web(0, image="old", args=["kept"]))
     it.stage.ready(it.parent)
     before = it.stage.read(web(0))["spec"]
-    more = group(quota(pods="50"), web(1, image="new"), policy=FORCED)
+    more = group(quota(pods="50", services="3", secrets="1"), web(1, image="new"), policy=FORCED)
     permit = given(permits, permits.global_template("both", more, **TERMS))
     it.stage.delete(it.parent)
     expire(permits, permit)
