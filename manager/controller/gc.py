@@ -14,7 +14,7 @@ from manager.reconcile.planning.index import TargetIndex
 from manager.reconcile.storage.inventory import sweep as sweep_shards
 from policy.account import account_of
 from policy.plan.ownership.restore import was_restored
-from policy.ssa.orphaning import orphaning_patch
+from policy.ssa.orphaning import orphan_patch
 from policy.ssa.ownership import applied_by, may_exist
 from policy.ssa.permit_marks import permit_marks
 
@@ -91,7 +91,7 @@ async def release(cluster: Cluster, resource: Resource, key: Key, exists: Callab
         annotations = found["metadata"].get("annotations") or {}
         account = account_of(annotations.get(f"{ACCOUNT_PREFIX}{parent}", ""))
         actor = Actor(account, parent) if account is not None else None
-        operations = orphaning_patch(found, dead, exists=exists)
+        operations = orphan_patch(found, dead, exists=exists)
         await cluster.json_patch(resource, key.namespace, key.name, operations, actor=actor)
         done = True
     return done

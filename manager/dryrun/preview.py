@@ -56,7 +56,7 @@ from policy.plan.writing.write_options import (
 )
 from policy.settings import DEFAULTS, ControllerSettings
 from policy.ssa.agreement import disputed
-from policy.ssa.entries import entries_of, replacing
+from policy.ssa.entries import entries_of, replacing, with_entries
 from policy.ssa.fields import step
 from policy.ssa.hand_over import before_release
 from policy.ssa.merge_lists import Lists, merged_paths
@@ -304,8 +304,7 @@ def _simulate(decision: Decision, owner: Owner, live: Manifest) -> Preview:
         after = simulate_apply(inherited, body, owner.manager)
         return Preview(marks=True, result=with_owner(inherited, after, body, owner.manager))
     if decision.verb == Verb.APPLY:
-        entries = reclaimed_entries(decision, owner, live)
-        live = live | {"metadata": live["metadata"] | {"managedFields": entries}}
+        live = with_entries(live, reclaimed_entries(decision, owner, live))
         live = as_sole_owner(decision, owner, live)
     inherits = may_inherit(decision, owner)
     inherited = after_transfer(decision, owner, live)[0] if inherits else live

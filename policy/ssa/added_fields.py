@@ -26,18 +26,18 @@ from policy.ssa.entries import (
     Entries,
     below,
     entries_of,
-    granted,
     is_own,
     keeper,
     own_entry,
     pinned,
     replacing,
     revoked,
-    with_entries,
+    with_granted,
 )
 from policy.ssa.field_sets import Field, Fields, as_tree, containers_of, fields_of, is_content, is_entry, with_ancestors, within
 from policy.ssa.origin import PERMIT_MANAGER
-from policy.ssa.ownership import Holding, entry_of, own_marks, pointer
+from policy.ssa.orphaning import own_marks
+from policy.ssa.ownership import Holding, entry_of, pointer
 from policy.ssa.permit_marks import PermitMarks, permit_marks
 from policy.ssa.transfer import Transfer, inherited
 from policy.ssa.writers import WIPED, without_marks
@@ -94,15 +94,14 @@ def with_defaults_of_added_maps(found: Manifest, permit: Holding) -> Manifest:
     maps = [field for writer, field in record if writer == ABSENT and field in containers and is_content(field)]
     keys = {(*field, f"f:{key}") for field in maps if isinstance(value := value_at(found, field), dict) for key in value}
     unowned = frozenset(keys) - with_ancestors(fields_of(*entries_of(found)))
-    entries = granted(entries_of(found), own_entry(permit.manager, found["apiVersion"]), as_tree(unowned))
-    return with_entries(found, entries)
+    return with_granted(found, own_entry(permit.manager, found["apiVersion"]), as_tree(unowned))
 
 
 def with_earlier_empty_lists(found: Manifest, permit: Holding) -> Manifest:
     """The object in which the lists that were empty before a permit have an owner, and so stay. An apply claims none of them."""
     values = recorded_values(found, [permit], containers_of(owned_fields(found, [permit])))
     unowned = frozenset(field for (_, field), value in values.items() if value == []) - fields_of(*entries_of(found))
-    return with_entries(found, granted(entries_of(found), keeper(found["apiVersion"]), as_tree(unowned)))
+    return with_granted(found, keeper(found["apiVersion"]), as_tree(unowned))
 
 
 def removal_patch(found: Manifest, uid: str) -> list[Manifest] | None:

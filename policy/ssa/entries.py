@@ -111,6 +111,11 @@ def granted(entries: Entries, like: Manifest, fields: Manifest) -> Entries:
     return [*entries, like | {"fieldsType": "FieldsV1", "fieldsV1": fields}] if fields else entries
 
 
+def with_granted(found: Manifest, like: Manifest, fields: Manifest) -> Manifest:
+    """The object in which the entry with the manager and operation of `like` also owns these fields."""
+    return with_entries(found, granted(entries_of(found), like, fields))
+
+
 def revoked(entries: Entries, path: Keys) -> Entries:
     """Remove a field, and everything below it, from all entries."""
     return [entry | {"fieldsV1": _without(entry.get("fieldsV1") or {}, path)} for entry in entries]

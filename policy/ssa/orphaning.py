@@ -1,29 +1,112 @@
-"""Removes a parent from an object and keeps its content, also after the end of a permit that has applied the same values."""
+"""Removes a parent's labels, annotations and references from an object, and keeps its content."""
 
 from collections.abc import Callable
 
-from apis.meta import Manifest
-from policy.ssa.entries import entries_of, granted, is_own, keeper, replacing, with_entries
+from apis.instance_keys import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
+from apis.meta import MANAGED, PARENT_PREFIX, PROTECTED, TAKEN_FROM, TARGET_PREFIX, Manifest
+from apis.values import value_class
+from policy.kube.velero import EXCLUDE_LABEL
+from policy.ssa.entries import entries_of, is_own, keeper, replacing, version_test, with_granted
 from policy.ssa.field_sets import as_tree, fields_of
-from policy.ssa.origin import PERMIT_MANAGER
-from policy.ssa.ownership import orphan_patch
+from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, origins
+from policy.ssa.ownership import field_manager, may_exist, observe, pointer, without_finalizer, without_owner
+from policy.ssa.payload import is_mark
 from policy.ssa.writers import without_marks
 
 
-def orphaning_patch(found: Manifest, holder: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
-    """The `orphan_patch`, after which no permit is the only owner of a field that it has shared with `holder`."""
-    kept = _with_shared_fields_kept(found, holder)
-    return replacing(found, entries_of(kept)) + orphan_patch(kept, holder, exists=exists)
+def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
+    """The JSON patch that removes the labels, annotations and managedFields entry of the holder `manager`, and keeps the
+    content.
+
+    Metadata that several parents share is removed with the last of them. That includes the metadata of v2 instances, which other
+    clients may not remove. `exists` tells whether the parent with a UID still exists. The metadata of deleted parents is removed
+    too. The patch tests the resourceVersion.
+    """
+    metadata = manifest["metadata"]
+    others = [hold for hold in observe(manifest).others(manager) if may_exist(hold.manager, exists)]
+    staying = _RemainingParents(frozenset(hold.parent for hold in others), metadata.get("annotations") or {})
+    operations: list[Manifest] = [version_test(metadata["resourceVersion"])]
+    kept = entries_of(_with_shared_fields_kept(manifest, manager))
+    operations.extend(replacing(manifest, kept))
+    for place in ("labels", "annotations"):
+        gone = (key for key in metadata.get(place) or {} if is_mark(key) and not staying.need(key))
+        operations.extend({"op": "remove", "path": pointer(("metadata", place, key))} for key in gone)
+    if _is_excluded_by_permit(metadata) and not any(hold.manager.startswith(PERMIT_MANAGER) for hold in others):
+        operations.append({"op": "remove", "path": pointer(("metadata", "labels", EXCLUDE_LABEL))})
+    sent = field_manager(manager)
+    if any(field_manager(hold.manager) == sent for hold in others):
+        return operations
+    if sent != manager:
+        operations.extend(_remove_v2_metadata(manifest))
+    for index in reversed(range(len(kept))):
+        if kept[index].get("manager") == sent:
+            operations.append({"op": "test", "path": f"/metadata/managedFields/{index}/manager", "value": sent})
+            operations.append({"op": "remove", "path": f"/metadata/managedFields/{index}"})
+    return operations
 
 
 def _with_shared_fields_kept(found: Manifest, holder: str) -> Manifest:
+    """The object in which no permit becomes the only owner of a field that it shares with `holder`. Its end would remove it."""
     own = next((entry for entry in entries_of(found) if is_own(entry, holder)), None)
     permits = list(filter(_is_permit, entries_of(found)))
     if own is None or not permits or _is_permit(own):  # the values of a permit must end with the other permits
         return found
     shared = without_marks(fields_of(own)) & fields_of(*permits)
-    return with_entries(found, granted(entries_of(found), keeper(own["apiVersion"]), as_tree(shared)))
+    return with_granted(found, keeper(own["apiVersion"]), as_tree(shared))
 
 
 def _is_permit(entry: Manifest) -> bool:
     return str(entry.get("manager")).startswith(PERMIT_MANAGER)
+
+
+def own_marks(metadata: Manifest, uid: str) -> list[tuple[str, ...]]:
+    """The paths of the labels and annotations that no other parent needs, even one that is not restored yet."""
+    named = frozenset(key.removeprefix(PARENT_PREFIX) for key in metadata["labels"] if key.startswith(PARENT_PREFIX))
+    staying = _RemainingParents(named - {uid}, metadata["annotations"])
+    found: list[tuple[str, ...]] = []
+    for place in ("labels", "annotations"):
+        found += [("metadata", place, key) for key in metadata[place] if is_mark(key) and not staying.need(key)]
+    return found
+
+
+def _is_excluded_by_permit(metadata: Manifest) -> bool:
+    """Whether backups skip the object because a permit was to delete it. An object that stays must be backed up again."""
+    excluded = (metadata.get("labels") or {}).get(EXCLUDE_LABEL) == "true"
+    return excluded and any(origin.created and origin.title.startswith(PERMIT_TITLE) for origin in origins(metadata))
+
+
+def _remove_v2_metadata(manifest: Manifest) -> list[Manifest]:
+    """The operations that remove the labels, the annotation and the finalizer of a v2 instance from its target."""
+    keys = (
+        {"op": "remove", "path": pointer(("metadata", place, key))}
+        for place in ("labels", "annotations")
+        for key in manifest["metadata"].get(place) or {}
+        if key == STRICT or key in INSTANCE_KEYS
+    )
+    return [*keys, *without_finalizer(manifest, OUTPUT_FINALIZER)]
+
+
+def disowning(manifest: Manifest, holder: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
+    """The operations that remove owner references, so that the garbage collector does not delete an unlocked object.
+
+    The reference to the parent is always removed. References to other kinds of Copyhold, such as a Template, are removed unless
+    another existing parent manages the object.
+    """
+    alone = not any(may_exist(hold.manager, exists) for hold in observe(manifest).others(holder))
+    return without_owner(manifest, holder.rpartition("/")[2], copyhold_kinds=alone)
+
+
+@value_class
+class _RemainingParents:
+    """The other existing parents of an object, and its annotations, which show whether they protect it."""
+
+    living: frozenset[str]
+    annotations: Manifest
+
+    def need(self, mark: str) -> bool:
+        """Whether a label or annotation must stay, because a remaining parent applies it."""
+        if mark in (MANAGED, TAKEN_FROM):
+            return bool(self.living)
+        if mark == PROTECTED:
+            return any(f"{TARGET_PREFIX}{uid}" in self.annotations for uid in self.living)
+        return mark.rpartition("/")[2] in self.living

@@ -11,13 +11,12 @@ from typing import Any
 
 import orjson
 
-from apis.instance_keys import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
+from apis.instance_keys import STRICT
 from apis.kind import EVERY, find, parents
 from apis.meta import (
     GROUP,
     LINEAGE_PREFIX,
     LISTS_PREFIX,
-    MANAGED,
     ORIGIN_PREFIX,
     ORPHAN_PREFIX,
     ORPHANED,
@@ -30,13 +29,10 @@ from apis.meta import (
     split_api_version,
 )
 from apis.values import value_class
-from policy.kube.velero import EXCLUDE_LABEL
 from policy.ssa.field_sets import Fields, fields_of, key_of
 from policy.ssa.fields import at
 from policy.ssa.lineage import fingerprint
 from policy.ssa.origin import (
-    PERMIT_MANAGER,
-    PERMIT_TITLE,
     Origin,
     display_title,
     origins,
@@ -362,73 +358,6 @@ def paths(fields: Manifest, prefix: str = "") -> Iterator[str]:
         yield from paths(nested, path) if any(inner != "." for inner in nested) else (path,)
 
 
-def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
-    """The JSON patch that removes the labels, annotations and managedFields entry of the holder `manager`, and keeps the
-    content.
-
-    Metadata that several parents share is removed with the last of them. That includes the metadata of v2 instances, which other
-    clients may not remove. `exists` tells whether the parent with a UID still exists. The metadata of deleted parents is removed
-    too. The patch tests the resourceVersion.
-    """
-    metadata = manifest["metadata"]
-    others = [hold for hold in observe(manifest).others(manager) if may_exist(hold.manager, exists)]
-    staying = _RemainingParents(frozenset(hold.parent for hold in others), metadata.get("annotations") or {})
-    operations: list[Manifest] = [{"op": "test", "path": "/metadata/resourceVersion", "value": metadata["resourceVersion"]}]
-    for place in ("labels", "annotations"):
-        gone = (key for key in metadata.get(place) or {} if is_mark(key) and not staying.need(key))
-        operations.extend({"op": "remove", "path": f"/metadata/{place}/{_escape(key)}"} for key in gone)
-    if _is_excluded_by_permit(metadata) and not any(hold.manager.startswith(PERMIT_MANAGER) for hold in others):
-        operations.append({"op": "remove", "path": pointer(("metadata", "labels", EXCLUDE_LABEL))})
-    sent = field_manager(manager)
-    if any(field_manager(hold.manager) == sent for hold in others):
-        return operations
-    if sent != manager:
-        operations.extend(_remove_v2_metadata(manifest))
-    entries = metadata.get("managedFields") or []
-    for index in reversed(range(len(entries))):
-        if entries[index].get("manager") == sent:
-            operations.append({"op": "test", "path": f"/metadata/managedFields/{index}/manager", "value": sent})
-            operations.append({"op": "remove", "path": f"/metadata/managedFields/{index}"})
-    return operations
-
-
-def own_marks(metadata: Manifest, uid: str) -> list[tuple[str, ...]]:
-    """The paths of the labels and annotations that no other parent needs, even one that is not restored yet."""
-    named = frozenset(key.removeprefix(PARENT_PREFIX) for key in metadata["labels"] if key.startswith(PARENT_PREFIX))
-    staying = _RemainingParents(named - {uid}, metadata["annotations"])
-    found: list[tuple[str, ...]] = []
-    for place in ("labels", "annotations"):
-        found += [("metadata", place, key) for key in metadata[place] if is_mark(key) and not staying.need(key)]
-    return found
-
-
-def _is_excluded_by_permit(metadata: Manifest) -> bool:
-    """Whether backups skip the object because a permit was to delete it. An object that stays must be backed up again."""
-    excluded = (metadata.get("labels") or {}).get(EXCLUDE_LABEL) == "true"
-    return excluded and any(origin.created and origin.title.startswith(PERMIT_TITLE) for origin in origins(metadata))
-
-
-def _remove_v2_metadata(manifest: Manifest) -> list[Manifest]:
-    """The operations that remove the labels, the annotation and the finalizer of a v2 instance from its target."""
-    keys = (
-        {"op": "remove", "path": pointer(("metadata", place, key))}
-        for place in ("labels", "annotations")
-        for key in manifest["metadata"].get(place) or {}
-        if key == STRICT or key in INSTANCE_KEYS
-    )
-    return [*keys, *without_finalizer(manifest, OUTPUT_FINALIZER)]
-
-
-def disowning(manifest: Manifest, holder: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
-    """The operations that remove owner references, so that the garbage collector does not delete an unlocked object.
-
-    The reference to the parent is always removed. References to other kinds of Copyhold, such as a Template, are removed unless
-    another existing parent manages the object.
-    """
-    alone = not any(may_exist(hold.manager, exists) for hold in observe(manifest).others(holder))
-    return without_owner(manifest, holder.rpartition("/")[2], copyhold_kinds=alone)
-
-
 def without_owner(manifest: Manifest, uid: str, *, copyhold_kinds: bool = False) -> list[Manifest]:
     """The operations that remove the owner reference with this UID, and optionally those to all kinds of Copyhold."""
     owners = manifest["metadata"].get("ownerReferences") or []
@@ -448,22 +377,6 @@ def without_finalizer(manifest: Manifest, finalizer: str) -> list[Manifest]:
         return []
     path = f"/metadata/finalizers/{finalizers.index(finalizer)}"
     return [{"op": "test", "path": path, "value": finalizer}, {"op": "remove", "path": path}]
-
-
-@value_class
-class _RemainingParents:
-    """The other existing parents of an object, and its annotations, which show whether they protect it."""
-
-    living: frozenset[str]
-    annotations: Manifest
-
-    def need(self, mark: str) -> bool:
-        """Whether a label or annotation must stay, because a remaining parent applies it."""
-        if mark in (MANAGED, TAKEN_FROM):
-            return bool(self.living)
-        if mark == PROTECTED:
-            return any(f"{TARGET_PREFIX}{uid}" in self.annotations for uid in self.living)
-        return mark.rpartition("/")[2] in self.living
 
 
 def pointer(path: Iterable[str]) -> str:

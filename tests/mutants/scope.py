@@ -72,6 +72,7 @@ SCOPE = {
     "manager.reconcile.applying.ssa": "check_unchanged remove_target_finalizer",
     "manager.reconcile.applying.writing": "_resolve_rejection check_recreate _may_create_by_name _check_quotas",
     "policy.ssa.hand_over": "*",
+    "policy.ssa.orphaning": "*",
     "policy.ssa.overriding": "*",
     "policy.ssa.baseline_values": "*",
     "policy.ssa.added_fields": "*",

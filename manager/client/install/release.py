@@ -32,8 +32,8 @@ from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.kube.resources import CRDS, NAMESPACES
 from policy.removal.containers import NAMESPACE, containers_of, creators, is_searched
-from policy.ssa.orphaning import orphaning_patch
-from policy.ssa.ownership import applied_by, disowning, is_library, library_prefix, library_title, observe, pointer
+from policy.ssa.orphaning import disowning, orphan_patch
+from policy.ssa.ownership import applied_by, is_library, library_prefix, library_title, observe, pointer
 
 REVIEW = Resource("authentication.k8s.io", "v1", "SelfSubjectReview", "selfsubjectreviews", False)
 
@@ -200,7 +200,7 @@ async def _remove_parent(
         if found is None or uid not in parents_of(found):
             return False
         holder = parents_of(found)[uid]
-        operations = orphaning_patch(found, holder, exists=exists) + disowning(found, holder, exists=exists)
+        operations = orphan_patch(found, holder, exists=exists) + disowning(found, holder, exists=exists)
         if labels_orphan and found["metadata"].get("labels"):
             operations.append({"op": "add", "path": pointer(("metadata", "labels", ORPHANED)), "value": "true"})
         try:

@@ -22,7 +22,7 @@ from manager.reconcile.applying.ssa import (
 from policy.plan.decide import Decision, Owner
 from policy.plan.ownership.transfers import after_transfer, may_inherit, needs_unowned
 from policy.plan.writing.rejections import lacks_required
-from policy.ssa.entries import UNKNOWN, entries_of
+from policy.ssa.entries import UNKNOWN, entries_of, with_entries
 from policy.ssa.field_sets import Fields, fields_of
 from policy.ssa.ownership import entry_of
 from policy.ssa.payload import normalise, payload
@@ -90,7 +90,7 @@ class PlannedTransfer:
             unexplained = None if await self._check_alone(problem) else problem
             merged = self.after
 
-        merged = merged | {"metadata": merged["metadata"] | {"managedFields": entries_of(self.after)}}
+        merged = with_entries(merged, entries_of(self.after))
         result = simulate_apply(merged, writing.body, self.owner.manager)
         if result == merged:
             return result

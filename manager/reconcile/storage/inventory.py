@@ -41,6 +41,7 @@ from policy.inventory.writes import (
 from policy.plan.save_order import shard_writes
 from policy.record_index import RecordIndex
 from policy.rollout.progress import is_rolling_out
+from policy.ssa.entries import version_test
 
 API_VERSION = f"{GROUP}/v1alpha1"
 KIND = "TargetRecord"
@@ -359,8 +360,7 @@ class Inventory:
         """Patch the status. A merge patch would drop the nulls in the targets of a permit, so a JSON patch sends those."""
         where = self._resource, self._parent.namespace, self._parent.name
         if self._parent.traits.signed_status and _has_null_in_targets(patch):
-            test = {"op": "test", "path": "/metadata/resourceVersion", "value": self._version}
-            operations: list[Manifest] = [test, {"op": "add", "path": "/status", "value": wanted}]
+            operations: list[Manifest] = [version_test(self._version), {"op": "add", "path": "/status", "value": wanted}]
             return await self._cluster.json_patch(*where, operations, subresource="status", proof=self._proof)
 
         body = {"metadata": {"resourceVersion": self._version}, "status": patch}

@@ -1,6 +1,7 @@
 """Ends the effect of a deleted target that a finalizer keeps."""
 
 from apis.meta import GROUP, RBAC, Key, Manifest
+from policy.ssa.entries import pinned
 
 _NETWORK_POLICY = ("networking.k8s.io", "NetworkPolicy")
 _CONTENT = {
@@ -22,8 +23,7 @@ def can_be_emptied(key: Key) -> bool:
 def emptying_patch(key: Key, found: Manifest) -> list[Manifest]:
     """The JSON patch for this version of the object. It is empty if the object has no effect any more."""
     operations = _network_policy(found) if key[:2] == _NETWORK_POLICY else _role_or_binding(found, _CONTENT[key[:2]])
-    pinned = {"op": "test", "path": "/metadata/resourceVersion", "value": found["metadata"]["resourceVersion"]}
-    return [pinned, *operations] if operations else []
+    return pinned(found, operations)
 
 
 def _network_policy(found: Manifest) -> list[Manifest]:

@@ -21,7 +21,7 @@ from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.hooks import hooks_of
 from policy.plan.writing.apply_body import PreparedApply, to_apply
 from policy.ssa.dropped import unshared
-from policy.ssa.entries import UNKNOWN, Entries, pinned, reclaimed, replacing
+from policy.ssa.entries import UNKNOWN, Entries, pinned, reclaimed, replacing, with_entries
 from policy.ssa.field_sets import as_tree, fields_of
 from policy.ssa.ignore_fields import ignoring
 from policy.ssa.merge_lists import Lists, Member, atomic, is_anothers, leave, lists_in, merged
@@ -162,7 +162,7 @@ def as_sole_owner(decision: Decision, owner: Owner, found: Manifest) -> Manifest
     if desired is None or not (desired.write_options.retain or desired.write_options.owner is not None):
         return found
     entries = unshared(found, owner.manager, desired.manifest)
-    return found | {"metadata": found["metadata"] | {"managedFields": entries}} if replacing(found, entries) else found
+    return with_entries(found, entries) if replacing(found, entries) else found
 
 
 def marks_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:

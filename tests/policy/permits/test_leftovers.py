@@ -19,7 +19,8 @@ from policy.permits.revocation.leftovers import (
 )
 from policy.plan.decide import Item, Verb
 from policy.plan.ownership.peers import Peer, Proof
-from policy.ssa.ownership import Holding, Live, orphan_patch
+from policy.ssa.orphaning import orphan_patch
+from policy.ssa.ownership import Holding, Live
 from policy.ssa.payload import payload
 from policy.ssa.permit_marks import PermitMarks, permit_marks
 from tests.support.build import want

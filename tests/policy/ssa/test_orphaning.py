@@ -4,7 +4,7 @@ import pytest
 
 from policy.ssa.entries import UNKNOWN
 from policy.ssa.field_sets import fields_of
-from policy.ssa.orphaning import orphaning_patch
+from policy.ssa.orphaning import orphan_patch
 
 PARENT = "copyhold.dev/globaltenantresource/one"
 OTHER = "copyhold.dev/globaltenantresource/two"
@@ -26,7 +26,7 @@ def entry(manager, *keys):
 def test_only_the_fields_that_a_parent_shares_with_a_permit_get_another_owner(leaving, staying, kept):
     entries = [entry(leaving, "own", "shared"), entry(staying, "shared", "added")]
     found = {"metadata": {"name": "settings", "uid": "u", "resourceVersion": "1", "managedFields": entries}}
-    operations = orphaning_patch(found, leaving, exists=lambda _uid: True)
+    operations = orphan_patch(found, leaving, exists=lambda _uid: True)
     written = [each for operation in operations if operation["path"] == "/metadata/managedFields" for each in operation["value"]]
     assert fields_of(*(each for each in written if each["manager"] == UNKNOWN)) == kept
     assert operations[-1] == {"op": "remove", "path": "/metadata/managedFields/0"}

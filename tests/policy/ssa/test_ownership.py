@@ -8,7 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from apis.meta import Manifest
-from policy.ssa.ownership import Holding, Live, disowning, entry_of, extract, observe, orphan_patch, paths
+from policy.ssa.orphaning import disowning, orphan_patch
+from policy.ssa.ownership import Holding, Live, entry_of, extract, observe, paths
 from policy.ssa.payload import digest_of
 from tests.support.build import MANAGER, ME, OTHER, applied, entry, hold, stored
 
