@@ -15,7 +15,7 @@ OPTED_IN = "'share' in item.metadata.annotations"
 
 @pytest.fixture
 def rendered(monkeypatch):
-    """The names of the items of all render jobs."""
+    """The names of the items of all render jobs. Use `private_stage`: the Tenants and parents of other tests cause more jobs."""
     names = []
     render = Renderer.render
 
@@ -35,7 +35,8 @@ def settle(manager):
 
 @pytest.mark.e2e
 @pytest.mark.parametrize("scope", ["AllNamespaces", "None"])
-def test_only_a_changed_item_is_rendered_and_only_its_targets_change(stage, rendered, scope):
+def test_only_a_changed_item_is_rendered_and_only_its_targets_change(private_stage, rendered, scope):
+    stage = private_stage
     space = stage.namespace("a")
     x, y, _ = (item(stage, name, space) for name in "xyz")
     manager = stage.manager()
@@ -257,7 +258,8 @@ def test_a_target_does_not_become_an_item(stage):
 
 @pytest.mark.e2e(but="True")
 @pytest.mark.parametrize("status", [True, False])
-def test_a_change_of_status_renders_only_if_the_query_asks_for_it(stage, rendered, status):
+def test_a_change_of_status_renders_only_if_the_query_asks_for_it(private_stage, rendered, status):
+    stage = private_stage
     space = stage.namespace("a")
     spec = {"type": "LoadBalancer", "allocateLoadBalancerNodePorts": False, "ports": [{"port": 80}]}
     service = stage.create(ref("v1", "Service", "web", space) | {"spec": spec})
