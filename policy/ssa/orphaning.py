@@ -6,12 +6,13 @@ from apis.instance_keys import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
 from apis.meta import MANAGED, PARENT_PREFIX, PROTECTED, TAKEN_FROM, TARGET_PREFIX, Manifest
 from apis.values import value_class
 from policy.kube.velero import EXCLUDE_LABEL
+from policy.ssa.baseline_values import VERSION, Values, stored_record
 from policy.ssa.entries import entries_of, is_own, keeper, replacing, version_test, with_granted
-from policy.ssa.field_sets import as_tree, fields_of
+from policy.ssa.field_sets import Fields, as_tree, fields_of, with_ancestors, within
 from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, origins
 from policy.ssa.ownership import field_manager, may_exist, observe, pointer, without_finalizer, without_owner
 from policy.ssa.payload import is_mark
-from policy.ssa.writers import without_marks
+from policy.ssa.writers import is_permit, without_marks
 
 
 def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
@@ -46,17 +47,30 @@ def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bo
 
 
 def _with_shared_fields_kept(found: Manifest, holder: str) -> Manifest:
-    """The object in which no permit becomes the only owner of a field that it shares with `holder`. Its end would remove it."""
+    """The object in which no permit becomes the only owner of a value of `holder`. The permit's end would remove it."""
     own = next((entry for entry in entries_of(found) if is_own(entry, holder)), None)
-    permits = list(filter(_is_permit, entries_of(found)))
-    if own is None or not permits or _is_permit(own):  # the values of a permit must end with the other permits
+    permits = list(filter(is_permit, entries_of(found)))
+    if own is None or not permits or is_permit(own):  # the values of a permit must end with the other permits
         return found
     shared = without_marks(fields_of(own)) & fields_of(*permits)
-    return with_granted(found, keeper(own["apiVersion"]), as_tree(shared))
+    yielded = frozenset(field for (_, field), value in _record(found, holder).items() if value is not None)
+    repeated = yielded.intersection(fields_of(*permits)).difference(*(_changed_by(found, permit) for permit in permits))
+    return with_granted(found, keeper(own["apiVersion"]), as_tree(shared | repeated))
 
 
-def _is_permit(entry: Manifest) -> bool:
-    return str(entry.get("manager")).startswith(PERMIT_MANAGER)
+def _changed_by(found: Manifest, permit: Manifest) -> Fields:
+    """The fields of a permit's entry that may have had another value before, or none."""
+    fields = fields_of(permit)
+    record = _record(found, permit["manager"])
+    if VERSION not in record:
+        return fields
+    recorded = [field for _, field in record]
+    return within(fields, recorded) | with_ancestors(recorded)
+
+
+def _record(found: Manifest, holder: str) -> Values:
+    """A user can forge the record of a parent, but that only keeps a value from before the permits."""
+    return stored_record(found, holder.rpartition("/")[2])
 
 
 def own_marks(metadata: Manifest, uid: str) -> list[tuple[str, ...]]:

@@ -19,6 +19,7 @@ from policy.ssa.field_sets import (
     with_ancestors,
     within,
 )
+from policy.ssa.origin import PERMIT_MANAGER
 from policy.ssa.payload import is_mark
 from policy.upgrade.takeovers import Role
 
@@ -111,6 +112,11 @@ def is_parent(entry: Manifest) -> bool:
     """Whether a parent has applied this entry. Template instances share a field manager, so Copyhold's label decides."""
     labels = (entry.get("fieldsV1") or {}).get("f:metadata", {}).get("f:labels", ())
     return entry.get("operation") == "Apply" and f"f:{MANAGED}" in labels
+
+
+def is_permit(entry: Manifest) -> bool:
+    """Whether an entry has the field manager of a permit."""
+    return str(entry.get("manager")).startswith(PERMIT_MANAGER)
 
 
 def clients(found: Manifest) -> list[Manifest]:
