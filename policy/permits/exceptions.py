@@ -41,7 +41,8 @@ def override_texts(decision: Decision, owner: Owner, after: Manifest, parent_of:
         return f"{readable(field)}{'' if field in withheld else change}, overrides {writer}"
 
     of_clients = {field: old for (writer, field), old in values.items() if is_client(writer) and old != value_at(after, field)}
-    yield from (text(field, of_clients[field], "another client") for field in sorted(of_clients))
+    of_parents = {field for writer, field in values if not is_client(writer)}
+    yield from (text(field, of_clients[field], "another client") for field in sorted(of_clients.keys() - of_parents))
     for (uid, field), before in sorted(values.items()):
         if not is_client(uid):
             yield text(field, before, parent_of(uid) or _UNKNOWN)

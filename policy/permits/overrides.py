@@ -116,7 +116,7 @@ def _replaced_values(item: Item, desired: Desired, owner: Owner, found: Manifest
         values |= {(parent.parent, field): value_at(found, field) for field in changed & owned_fields(found, [parent])}
 
     # A client that has written a field during the permit replaces the earlier clients.
-    newer = client_values(found, changed - owned_fields(found, (*permits, *parents))) | unowned_values(found, desired.manifest)
+    newer = client_values(found, changed - owned_fields(found, permits), parents) | unowned_values(found, desired.manifest)
     newer |= unrecorded_values(found, desired.manifest, owner.manager)
     return _without_clients(values, frozenset(field for _, field in newer)) | newer
 

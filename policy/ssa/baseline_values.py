@@ -8,7 +8,7 @@ Any other client is recorded as `<operation>/<field manager>`. A field has no wr
 A record counts only if admission guards it.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import reduce
 from typing import Any
 
@@ -21,6 +21,7 @@ from policy.ssa.ownership import Holding, Live, entry_of, extract, pointer
 from policy.ssa.payload import annotated, identity_only, itself
 from policy.ssa.permit_marks import permit_marks
 from policy.ssa.transfer import rendered
+from policy.ssa.writers import is_parent, is_permit
 
 Values = dict[tuple[str, Field], Any]
 """By the parent's UID or the client, and the field."""
@@ -43,10 +44,12 @@ def is_client(writer: str) -> bool:
     return writer.startswith(("Apply/", "Update/"))
 
 
-def client_values(found: Manifest, fields: Fields) -> Values:
-    """The values of these fields, for each client that owns one. A write to `scale` counts as an update of the object."""
+def client_values(found: Manifest, fields: Fields, parents: Collection[Holding] = ()) -> Values:
+    """The values of these fields, for each owner but the `parents`. A write to `scale` counts as an update of the object."""
     values: Values = {}
     for entry in entries_of(found):
+        if any(is_own(entry, parent.manager) for parent in parents):
+            continue
         operation = "Update" if entry.get("subresource") else entry["operation"]
         client = f"{operation}/{entry.get('manager', '')}"
         values |= {(client, field): value_at(found, field) for field in fields & fields_of(entry)}
@@ -99,13 +102,14 @@ def _leaves(content: Manifest, parent: Field = ()) -> Iterator[Field]:
 
 
 def with_restored_owners(found: Manifest, permit: Holding) -> Manifest:
-    """The object in which clients own their restored values again, so that their next apply can remove them.
+    """The object in which clients own their restored values again, also those that they have shared with a parent.
 
     The restoring patch cannot do this itself: the API server assigns each changed field to the writer.
     """
     own = [entry for entry in entries_of(found) if entry.get("manager") == PATCHER or is_own(entry, permit.manager)]
     others = [entry for entry in entries_of(found) if entry not in own]
-    for (writer, field), value in returning_values(found, [permit], fields_of(*own)).items():
+    parents = [entry for entry in others if is_parent(entry) and not is_permit(entry)]
+    for (writer, field), value in returning_values(found, [permit], fields_of(*own, *parents)).items():
         if not is_client(writer) or value != value_at(found, field):
             continue
         own = revoked(own, field)

@@ -104,6 +104,41 @@ def test_an_orphan_gets_the_values_from_before_the_permit(permits):
     assert it.stage.read(web(0))["spec"] == before
 
 
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_an_orphan_keeps_a_repeated_value_that_the_parent_has_edited_but_no_added_one(permits):
+    it = Baseline(permits, deletion="Orphan")
+    it.render(quota(pods="10", services="3"))
+    it.has(pods="10", services="3")
+    permit = given(permits, it.offer("repeating", pods="50", services="3", secrets="1"))
+    it.render(quota(pods="10", services="5", secrets="4", configmaps="1"))
+    it.has(pods="50", services="3", secrets="1", configmaps="1")
+    it.stage.delete(it.parent)
+    expire(permits, permit)
+    it.has(pods="10", services="3", configmaps="1")
+
+
+@pytest.mark.e2e(but="after the end")
+@pytest.mark.essential(only="after the end")
+@pytest.mark.parametrize("dropped", ["after the end", "during the permit"])
+def test_a_value_that_helm_has_shared_with_the_parent_stays_when_the_parent_drops_it(permits, dropped):
+    def drop():
+        it.render(quota(services="3"))
+        it.stage.ready(it.parent)
+
+    permits.stage.api.apply(quota(permits.home, pods="10"), manager="helm").expect(201)
+    it = Baseline(permits, creation="Merge", protection="Fields")
+    permit = given(permits, it.template)
+    assert str(permit["status"]).count(", overrides ") == 1
+    if dropped == "during the permit":
+        drop()
+    expire(permits, permit)
+    drop()
+    assert it.stage.read(it.quota)["spec"]["hard"] == {"pods": "10", "services": "3"}
+    it.stage.api.apply(quota(permits.home, secrets="1"), manager="helm").expect(200)
+    it.has(services="3", secrets="1")
+
+
 def test_a_local_template_overrides_nothing(permits):
     it = Baseline(permits, protect=False)
     permits.asked(permits.template("local", group(quota(pods="50"), policy=FORCED), **TERMS), "Failed")
