@@ -13,6 +13,7 @@ from policy.permits.succession import in_one_chain
 from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.messages.failures import some
 from policy.plan.ownership.exceptions import can_record, exceptions_of, may_be_overridden, may_have_exceptions, overridable
+from policy.plan.ownership.precedence import locks
 from policy.plan.ownership.ranking import ParentOf
 from policy.plan.writing.apply_body import PreparedApply
 from policy.plan.writing.overrides import active_exceptions
@@ -115,8 +116,12 @@ def _replaced_values(item: Item, desired: Desired, owner: Owner, found: Manifest
     for parent in parents:
         values |= {(parent.parent, field): value_at(found, field) for field in changed & owned_fields(found, [parent])}
 
+    # In an object that a parent has created and locked, a client has only repeated that parent's value, and must not keep it.
+    creators = [parent for parent in parents if parent.mark == "created" and locks(parent, item.key)]
+    of_clients = changed - owned_fields(found, (*permits, *creators))
+
     # A client that has written a field during the permit replaces the earlier clients.
-    newer = client_values(found, changed - owned_fields(found, permits), parents) | unowned_values(found, desired.manifest)
+    newer = client_values(found, of_clients, parents) | unowned_values(found, desired.manifest)
     newer |= unrecorded_values(found, desired.manifest, owner.manager)
     return _without_clients(values, frozenset(field for _, field in newer)) | newer
 

@@ -3,7 +3,7 @@
 from collections.abc import Collection
 
 from apis.meta import Manifest
-from policy.ssa.baseline_values import value_at
+from policy.ssa.baseline_values import stored_record, value_at
 from policy.ssa.entries import entries_of, is_own, keeper, own_entry
 from policy.ssa.field_sets import Field, Fields, containers_of, fields_of, named, with_ancestors, within
 from policy.ssa.merge_lists import merged_paths
@@ -53,10 +53,12 @@ def exclusive_fields(found: Manifest, holder: str, earlier: str) -> str:
     """The digests of the parent's fields that no client owns, or that are in the `earlier` result.
 
     A client that owns one of them later has come after the parent. managedFields cannot show that, because users can edit them.
+    A field that the parent has yielded to an exception stays in the result.
     """
     applied = without_marks(_applied(found, holder))
     clients = (entry for entry in entries_of(found) if not entry.get("manager", "").startswith(MANAGER_PREFIX))
-    exclusive = (applied - fields_of(*clients)) | _listed(applied, earlier)
+    yielded = (field for _, field in stored_record(found, holder.rpartition("/")[2]))
+    exclusive = (applied - fields_of(*clients)) | _listed(applied.union(yielded), earlier)
     return " ".join(sorted(map(_digest, exclusive))[:MAX_EXCLUSIVE])
 
 

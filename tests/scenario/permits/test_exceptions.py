@@ -139,6 +139,31 @@ def test_a_value_that_helm_has_shared_with_the_parent_stays_when_the_parent_drop
     it.has(services="3", secrets="1")
 
 
+@pytest.mark.e2e
+def test_a_tenant_that_has_shared_a_field_of_a_locked_target_cannot_keep_it_through_an_exception(permits):
+    it = Baseline(permits)
+    it.stage.api.apply(quota(permits.home, pods="10"), manager="tenant").expect(200)
+    permit = given(permits, it.template)
+    it.render(quota(services="3"))
+    it.has(pods="50", services="3")
+    expire(permits, permit)
+    assert it.stage.read(it.quota)["spec"]["hard"] == {"services": "3"}
+
+
+@pytest.mark.e2e
+def test_a_tenant_that_has_come_after_the_parent_cannot_block_its_edit_after_an_exception(permits):
+    permits.stage.api.apply(quota(permits.home, services="3"), manager="helm").expect(201)
+    it = Baseline(permits, creation="Merge")
+    it.stage.api.apply(quota(permits.home, pods="10"), manager="tenant").expect(200)
+    permit = given(permits, it.template)
+    it.reports("Overridden")
+    pass_time(it.manager, hours=1)
+    ends(permits, permit)
+    it.reports("Succeeded")
+    it.render(quota(pods="5"))
+    it.has(pods="5", services="3")
+
+
 def test_a_local_template_overrides_nothing(permits):
     it = Baseline(permits, protect=False)
     permits.asked(permits.template("local", group(quota(pods="50"), policy=FORCED), **TERMS), "Failed")
