@@ -95,5 +95,5 @@ def previewed_key(row: Manifest) -> Key:
 def override_message(item: Item, live: Live | None, owner: Owner) -> str:
     """Names the exceptions to which a parent has yielded fields, or "" if there are none."""
     mine = live.held_by(owner.manager) if live is not None and not owner.temporary else None
-    titles = sorted(override.title for override in item.overrides if override.active)
+    titles = sorted(override.title for override in item.overrides)
     return f"overridden by {some(titles)}" if titles and mine is not None and mine.has_baseline else ""

@@ -17,7 +17,7 @@ from policy.ssa.baseline_values import (
     with_values,
 )
 from policy.ssa.entries import entries_of
-from policy.ssa.field_sets import fields_of
+from policy.ssa.field_sets import Fields, fields_of
 from policy.ssa.overriding import changed_fields
 from policy.ssa.ownership import Holding
 from policy.ssa.payload import Desired
@@ -27,7 +27,7 @@ def yield_to_exceptions(writing: PreparedApply, owner: Owner, found: Manifest) -
     """The apply for this version of the object. It records the values that it leaves out, and overwrites ended exceptions."""
     item = writing.decision.item
     assert item.desired is not None  # noqa: S101 - only desired targets are applied
-    values = _yielded_values(item, item.desired, owner, found)
+    values = _yielded_values(item, item.desired, owner, found) | _dropped_values(item, item.desired, owner, found)
     body = with_values(writing.body, {field: None for _, field in values})
     if values:
         body = with_record(body, owner.parent, values)
@@ -43,6 +43,18 @@ def active_exceptions(item: Item) -> list[Holding]:
 def _yielded_values(item: Item, desired: Desired, owner: Owner, found: Manifest) -> Values:
     """The parent's present values of the fields in which an exception differs, or has differed."""
     theirs = owned_fields(found, active_exceptions(item))
-    taken = {field for parent, field in recorded_values(found, active_exceptions(item), theirs) if parent == owner.parent}
+    taken = _taken_fields(found, active_exceptions(item), owner)
     differing = theirs & changed_fields(found, desired, fields_of(*entries_of(found)))
     return {(owner.parent, field): value_at(desired.manifest, field) for field in taken | differing}
+
+
+def _dropped_values(item: Item, desired: Desired, owner: Owner, found: Manifest) -> Values:
+    """The taken fields that the parent no longer renders. Without this record, an ended permit would return them to it."""
+    taken = _taken_fields(found, [override.hold for override in item.overrides], owner)
+    return {(owner.parent, field): None for field in taken if value_at(desired.manifest, field) is None}
+
+
+def _taken_fields(found: Manifest, permits: list[Holding], owner: Owner) -> Fields:
+    """The fields that these permits have taken from the parent, and still own."""
+    values = recorded_values(found, permits, owned_fields(found, permits))
+    return frozenset(field for parent, field in values if parent == owner.parent)

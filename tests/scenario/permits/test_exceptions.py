@@ -68,6 +68,25 @@ def test_a_field_that_the_parent_has_dropped_ends_with_the_permit(permits):
 
 
 @pytest.mark.e2e
+def test_a_dropped_field_does_not_return_if_the_parent_sees_the_end_first(permits):
+    it = Baseline(permits)
+    permit = given(permits, it.template)
+    it.render(quota(services="3"))
+    it.has(pods="50", services="3")
+    it.manager.stop()
+    it.manager.clock.forward(hours=1)
+    it.manager.serves = it.parent["metadata"]["name"].__eq__
+    it.manager.start()
+    it.manager.idle()
+    with it.shows_only("50", None):
+        it.manager.serves = lambda _name: True
+        it.manager.restart()
+        ends(permits, permit)
+    it.reports("Succeeded")
+    it.stage.becomes(it.quota, lambda live: "overridden" not in str(live))
+
+
+@pytest.mark.e2e
 @pytest.mark.parametrize("limit", ["pods", "services"], ids=["replaced", "added"])
 def test_an_exception_neither_keeps_nor_creates_its_target_but_overrides_it_again(permits, limit):
     it = Baseline(permits)
