@@ -111,6 +111,12 @@ class Item:
         return replace(self, peers=tuple(peers))
 
     @property
+    def exclusive(self) -> str:
+        """`Record.exclusive`, if it is about the live object."""
+        record = self.record
+        return record.exclusive if record is not None and self.live is not None and record.uid == self.live.uid else ""
+
+    @property
     def managed_by(self) -> tuple[Holding, ...]:
         """The other parents that exist."""
         return tuple([peer.holding for peer in self.peers if peer.exists]) if self.peers else ()

@@ -3,7 +3,7 @@
     overridden.copyhold.dev/<uid>: [["<the parent's UID>", ["f:spec", "f:hard", "f:pods"], "10"], ["", ["f:spec", "f:x"], null]]
 
 The permit records the values that it replaces. The parent records those that it leaves out of an apply, and its record wins.
-For a parent, the value null means that it no longer renders the field.
+For a parent, the value null means that the field must not return to it, for example because it no longer renders the field.
 Any other client is recorded as `<operation>/<field manager>`. A field has no writer if it has no value to return to.
 A record counts only if admission guards it.
 """

@@ -40,7 +40,7 @@ def over_co_owners(
     if locked:
         fields |= _dropped(found, desired, holder) - REPLICAS
     if only is not None:
-        fields = _listed(fields, only)
+        fields = listed(fields, only)
 
     def passing(entry: Manifest) -> Fields:
         return frozenset() if _belongs_to(entry, (holder, *parents)) else fields
@@ -58,11 +58,12 @@ def exclusive_fields(found: Manifest, holder: str, earlier: str) -> str:
     applied = without_marks(_applied(found, holder))
     clients = (entry for entry in entries_of(found) if not entry.get("manager", "").startswith(MANAGER_PREFIX))
     yielded = (field for _, field in stored_record(found, holder.rpartition("/")[2]))
-    exclusive = (applied - fields_of(*clients)) | _listed(applied.union(yielded), earlier)
+    exclusive = (applied - fields_of(*clients)) | listed(applied.union(yielded), earlier)
     return " ".join(sorted(map(_digest, exclusive))[:MAX_EXCLUSIVE])
 
 
-def _listed(fields: Fields, digests: str) -> Fields:
+def listed(fields: Fields, digests: str) -> Fields:
+    """Those of the fields that are in a result of `exclusive_fields`."""
     known = set(digests.split())
     return frozenset(field for field in fields if _digest(field) in known)
 

@@ -43,15 +43,9 @@ def _overrides(decision: Decision, owner: Owner) -> bool:
 def _co_owned_holding(decision: Decision, owner: Owner) -> Holding | None:
     """The parent's holding, if it has co-owners that may have to yield."""
     live = decision.item.live
-    may_take = decision.created or _exclusive(decision.item)
+    may_take = decision.created or decision.item.exclusive
     mine = live.held_by(owner.manager) if live is not None and may_take else None
     return mine if mine is not None and mine.co_owned else None
-
-
-def _exclusive(item: Item) -> str:
-    """`Record.exclusive`, if it is about the live object."""
-    record = item.record
-    return record.exclusive if record is not None and item.live is not None and record.uid == item.live.uid else ""
 
 
 def with_exclusive_fields(record: Record, decision: Decision, owner: Owner, applied: Manifest) -> Record:
@@ -59,7 +53,7 @@ def with_exclusive_fields(record: Record, decision: Decision, owner: Owner, appl
     is_permanent = owner.traits.has_groups and owner.traits.in_controller and not owner.temporary
     if decision.created or not record.policy.protect or not is_permanent:
         return record
-    return replace(record, exclusive=exclusive_fields(applied, owner.manager, _exclusive(decision.item)))
+    return replace(record, exclusive=exclusive_fields(applied, owner.manager, decision.item.exclusive))
 
 
 def _completes(decision: Decision, owner: Owner) -> bool:
@@ -128,7 +122,7 @@ def _overriding_transfers(decision: Decision, desired: Desired, owner: Owner, fo
         if decision.created:
             yield over_co_owners(found, desired, owner.manager, parents, locked=locks(mine, item.key))
         else:
-            yield over_co_owners(found, desired, owner.manager, parents, locked=False, only=_exclusive(item))
+            yield over_co_owners(found, desired, owner.manager, parents, locked=False, only=item.exclusive)
 
 
 def _local_author(item: Item) -> str:

@@ -6,10 +6,11 @@ This is that parent's own rule. `policy/permits/overrides.py` has the permit's s
 from dataclasses import replace
 
 from apis.meta import Manifest
-from policy.plan.decision import Item, Owner
+from policy.plan.decision import Decision, Item, Owner
 from policy.plan.writing.apply_body import PreparedApply
 from policy.ssa.baseline_values import (
     Values,
+    is_client,
     owned_fields,
     recorded_values,
     value_at,
@@ -18,7 +19,7 @@ from policy.ssa.baseline_values import (
 )
 from policy.ssa.entries import entries_of
 from policy.ssa.field_sets import Fields, fields_of
-from policy.ssa.overriding import changed_fields
+from policy.ssa.overriding import changed_fields, listed
 from policy.ssa.ownership import Holding
 from policy.ssa.payload import Desired
 
@@ -27,7 +28,9 @@ def yield_to_exceptions(writing: PreparedApply, owner: Owner, found: Manifest) -
     """The apply for this version of the object. It records the values that it leaves out, and overwrites ended exceptions."""
     item = writing.decision.item
     assert item.desired is not None  # noqa: S101 - only desired targets are applied
-    values = _yielded_values(item, item.desired, owner, found) | _dropped_values(item, item.desired, owner, found)
+    values = _yielded_values(item, item.desired, owner, found)
+    refused = _dropped_fields(item, item.desired, owner, found) | _disputed_fields(writing.decision, item.desired, found)
+    values |= {(owner.parent, field): None for field in refused}
     body = with_values(writing.body, {field: None for _, field in values})
     if values:
         body = with_record(body, owner.parent, values)
@@ -48,10 +51,21 @@ def _yielded_values(item: Item, desired: Desired, owner: Owner, found: Manifest)
     return {(owner.parent, field): value_at(desired.manifest, field) for field in taken | differing}
 
 
-def _dropped_values(item: Item, desired: Desired, owner: Owner, found: Manifest) -> Values:
-    """The taken fields that the parent no longer renders. Without this record, an ended permit would return them to it."""
+def _dropped_fields(item: Item, desired: Desired, owner: Owner, found: Manifest) -> Fields:
+    """The taken fields that the parent no longer renders. Without a record of them, an ended permit would return them to it."""
     taken = _taken_fields(found, [override.hold for override in item.overrides], owner)
-    return {(owner.parent, field): None for field in taken if value_at(desired.manifest, field) is None}
+    return frozenset(field for field in taken if value_at(desired.manifest, field) is None)
+
+
+def _disputed_fields(decision: Decision, desired: Desired, found: Manifest) -> Fields:
+    """The fields that must return to a client, because the parent's value would conflict with it without the exception."""
+    if decision.forces or (decision.created and desired.policy.protect):
+        return frozenset()
+    permits = [override.hold for override in decision.item.overrides]
+    earlier = recorded_values(found, permits, owned_fields(found, permits))
+    of_clients = ((field, value) for (writer, field), value in earlier.items() if is_client(writer))
+    edited = frozenset(field for field, value in of_clients if value_at(desired.manifest, field) not in (None, value))
+    return edited - listed(edited, decision.item.exclusive)
 
 
 def _taken_fields(found: Manifest, permits: list[Holding], owner: Owner) -> Fields:

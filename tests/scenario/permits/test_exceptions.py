@@ -159,6 +159,39 @@ def test_a_value_that_helm_has_shared_with_the_parent_stays_when_the_parent_drop
 
 
 @pytest.mark.e2e
+@pytest.mark.essential(only="shared")
+@pytest.mark.parametrize("before", [{"pods": "10"}, {}], ids=["shared", "only helm's"])
+def test_an_edit_during_an_exception_needs_force_against_the_earlier_client(permits, before):
+    permits.stage.api.apply(quota(permits.home, pods="10"), manager="helm").expect(201)
+    it = Baseline(permits, creation="Merge")
+    it.render(quota(services="3", **before))
+    it.has(pods="10", services="3")
+    with it.shows_only("10", "50", "10"):
+        permit = given(permits, it.template)
+        it.render(quota(pods="20", services="4"))
+        it.has(pods="50", services="4")
+        expire(permits, permit)
+        eventually(lambda: "field manager 'helm'" in it.stage.ready(it.parent, "False")["message"])
+    it.stage.delete(it.parent)
+    it.has(pods="10")
+    it.stage.becomes(it.quota, lambda live: "overridden" not in str(live))
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize(("first", "force"), [("pods", True), ("services", False)], ids=["force", "a later client"])
+def test_an_edit_during_an_exception_follows_it_directly_if_the_client_must_yield(permits, first, force):
+    permits.stage.api.apply(quota(permits.home, **{first: "10"}), manager="helm").expect(201)
+    it = Baseline(permits, creation="Merge", force=force)
+    it.stage.api.apply(quota(permits.home, pods="10"), manager="tenant").expect(200)
+    with it.shows_only("10", "50", "5"):
+        permit = given(permits, it.template)
+        it.render(quota(pods="5"))
+        it.reports("Overridden")
+        expire(permits, permit)
+        it.reports("Succeeded")
+
+
+@pytest.mark.e2e
 def test_a_tenant_that_has_shared_a_field_of_a_locked_target_cannot_keep_it_through_an_exception(permits):
     it = Baseline(permits)
     it.stage.api.apply(quota(permits.home, pods="10"), manager="tenant").expect(200)
