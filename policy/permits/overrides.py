@@ -153,6 +153,9 @@ def restoration(item: Item, owner: Owner, found: Manifest, parent: str, version:
         return None
     recorded = returning_values(found, (mine, theirs), _ending_fields(item, found, mine))
     values = {field: value for (uid, field), value in recorded.items() if uid == theirs.parent and value is not None}
+    if not theirs.protects:  # its record does not count, and as the only owner it could change a client's value without `force`
+        of_clients = {field for writer, field in recorded if is_client(writer)}
+        values = {field: value for field, value in values.items() if field not in of_clients}
     return restoring_apply(found, theirs, values, version) if values else None
 
 

@@ -178,6 +178,24 @@ def test_an_edit_during_an_exception_needs_force_against_the_earlier_client(perm
 
 
 @pytest.mark.e2e
+def test_a_shared_field_of_an_unprotected_target_returns_to_the_client_first(permits):
+    permits.stage.api.apply(quota(permits.home, pods="10"), manager="helm").expect(201)
+    it = Baseline(permits, creation="Merge", protect=False)
+    permit = given(permits, it.template)
+    it.reports("Overridden")
+    it.manager.serves = permit["metadata"]["name"].__eq__
+    it.manager.restart()
+    expire(permits, permit)
+    entries = it.stage.read(it.quota)["metadata"]["managedFields"]
+    assert [entry["manager"] for entry in entries if "f:pods" in str(entry["fieldsV1"].get("f:spec"))] == ["helm"]
+    it.manager.serves = lambda _name: True
+    it.manager.restart()
+    it.reports("Succeeded")
+    it.stage.api.apply(quota(permits.home), manager="helm").expect(200)
+    it.has(pods="10")
+
+
+@pytest.mark.e2e
 @pytest.mark.parametrize(("first", "force"), [("pods", True), ("services", False)], ids=["force", "a later client"])
 def test_an_edit_during_an_exception_follows_it_directly_if_the_client_must_yield(permits, first, force):
     permits.stage.api.apply(quota(permits.home, **{first: "10"}), manager="helm").expect(201)
