@@ -11,8 +11,8 @@ from apis.problems import Invalid
 from policy.indexes import Index, Label, label_terms, selector_terms, tracked
 from policy.inventory.layout import is_of_predecessor
 from policy.plan.dependencies import satisfies_dependents
-from policy.rbac.prune_roles import is_waiting
-from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of, terminating
+from policy.rbac.prune_roles import is_prune_role
+from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of
 from policy.tenancy_index import TenancyIndex, tenant_selector
 from policy.upgrade.parents import stalled_at_upgrade
 
@@ -30,6 +30,7 @@ class Cache:
     namespaces: dict[str, Manifest] = field(default_factory=dict)  # by name
     roles: dict[Key, Manifest] = field(default_factory=dict, kw_only=True)  # the output of `copyhold rbac`, as metadata
     roles_by_parent: dict[Key, set[Key]] = field(default_factory=dict, kw_only=True)  # the keys of `roles`
+    needed_roles: set[Key] = field(default_factory=set, kw_only=True)  # the deleted or replaced ones that stay for targets
     tenant_source: TenantSource = field(default=TenantSource.COPYHOLD, kw_only=True)
     reserved_patterns: tuple[str, ...] = field(default=(), kw_only=True)  # `Preset.reserved_namespaces`
     tenants_unknown: str = field(default="", kw_only=True)  # see `Tenancy.unknown`
@@ -133,15 +134,14 @@ class Cache:
         """The parent with this name."""
         return next(self._parents_referring_to(key), None)
 
-    def has_deleted_binding(self, parent: Parent) -> bool:
-        """Whether a generated binding stays only for this parent."""
-        keys = self.roles_by_parent.get(parent.ref.key, ())
-        return any(key.kind.endswith("Binding") and terminating(self.roles[key]) for key in keys)
+    def has_prune_binding(self, parent: Parent) -> bool:
+        """Whether a generated binding lets this parent prune its targets."""
+        return any(key.kind.endswith("Binding") and is_prune_role(key) for key in self.roles_by_parent.get(parent.ref.key, ()))
 
     def deleted_roles(self, parent: Parent) -> list[Key]:
-        """The deleted prune roles and bindings that stay for this parent. Others can forge those outside its scope."""
-        keys = (key for key in self.roles_by_parent.get(parent.ref.key, ()) if key.namespace == parent.namespace)
-        return sorted(key for key in keys if is_waiting(key, self.roles[key]))
+        """The old prune roles and bindings that stay for this parent. Others can forge those outside its scope."""
+        keys = self.roles_by_parent.get(parent.ref.key, ())
+        return sorted(key for key in keys if key.namespace == parent.namespace and key in self.needed_roles)
 
     def users(self, key: Key) -> Iterator[Parent]:
         """The instances that refer to a Template, including terminating ones."""

@@ -1,17 +1,17 @@
-"""Keeps the output of `copyhold rbac` until its parent has pruned its targets, and deletes the roles that have no purpose left.
+"""Keeps a prune role while a target needs it, and deletes the generated roles that have no purpose left.
 
 | A role or binding that | is deleted or released |
 | --- | --- |
-| a later output has replaced | after `GRACE`, unless a target needs it |
-| has the annotation `ENDS_WITH_PARENT` | after its parent; for a template, also after the targets of its permits |
-| is deleted | after `GRACE`, or after its parent if that is deleted too; a prune role also after the targets that need it |
+| the root binding does not list | after `GRACE`; a prune role also after the targets that need it |
+| has the annotation `ENDS_WITH_PARENT` | after its parent |
+| is deleted | at once; a prune role after the targets that need it |
 
-Of a permit template, only the prune roles outlive their deletion. They stay until its permits have revoked their targets.
+The first two rows also wait for the targets of a template's permits.
 """
 
 import asyncio
 from collections.abc import Callable
-from datetime import datetime
+from datetime import datetime, timedelta
 
 import structlog
 
@@ -35,15 +35,14 @@ from policy.rbac.generated import (
     PARENT_DELAY,
     RETURN_DELAY,
     TENANT_LIMIT,
-    awaits_parent,
+    is_generated,
     is_template,
     parent_of_role,
 )
-from policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role, is_waiting
+from policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role
 from policy.rbac.root_binding import (
     ROLE_LIST,
     ROLE_NAMESPACES,
-    is_edited_away,
     is_replaced,
     main_binding,
     named_prune_role,
@@ -54,7 +53,6 @@ from policy.tenancy import terminating
 
 log = structlog.get_logger("copyhold")
 
-RECHECK_DELAY = 2.0
 NEEDED_DELAY = 30.0
 FORBIDDEN_DELAY = 300.0
 
@@ -82,8 +80,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         self._report = report
         self._queue = Queue(tenant=lambda key: tenant_at(key.namespace, cache.tenancy))
         self._checks = PruneRoleChecks(cluster, cache, now)
-        self._noticed: dict[Key, tuple[str, datetime]] = {}  # the deleted ones, with their UIDs
-        self._replaced: dict[Key, datetime] = {}  # when this replica first saw that
+        self._outdated: dict[Key, tuple[str, datetime]] = {}  # the UID, and when this replica first saw it deleted or replaced
         self._served: dict[Key, str] = {}  # those whose parent this replica has seen, with their UIDs
         self._ended: dict[Key, datetime] = {}  # when this replica first missed their parent
 
@@ -93,27 +90,34 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         key = Key(RBAC, kind, metadata.get("namespace", ""), metadata["name"])
         if (parent := parent_of_role(key.name)) is None:
             return
+        is_present = event.type != "DELETED" and is_generated(event.object)
+        if not is_present and key not in self._cache.roles:
+            return
         self._queue_prune_role(key)
-        was_waiting = self._is_waiting(key)
         roles = self._cache.roles_by_parent.setdefault(parent, set())
-        if event.type == "DELETED":
-            for known in (self._cache.roles, self._noticed, self._replaced, self._served, self._ended):
-                known.pop(key, None)
-            roles.discard(key)
-        else:
+        if is_present:
             self._cache.roles[key] = _cached(metadata)
             roles.add(key)
+        else:
+            for known in (self._cache.roles, self._outdated, self._served, self._ended):
+                known.pop(key, None)
+            roles.discard(key)
+            self._note_need(key, parent, is_needed=False)
         if not roles:
             del self._cache.roles_by_parent[parent]
         self.changed(key)
         self._queue_prune_role(key)
-        if key == root_binding(key):
-            self.parent_changed(parent)
-        if key.namespace == parent.namespace and was_waiting != self._is_waiting(key) and (found := self._cache.find(parent)):
-            self._report(found.uid)
+        if key == root_binding(key) and parent in self._cache.roles_by_parent:
+            self._queue.follow(parent)
 
-    def _is_waiting(self, key: Key) -> bool:
-        return key in self._cache.roles and is_waiting(key, self._cache.roles[key])
+    def _note_need(self, key: Key, owner: Key, *, is_needed: bool) -> None:
+        """Let the parent report the old prune roles that stay for its targets."""
+        needed = self._cache.needed_roles
+        if is_needed == (key in needed):
+            return
+        (needed.add if is_needed else needed.remove)(key)
+        if key.namespace == owner.namespace and (parent := self._cache.find(owner)):
+            self._report(parent.uid)
 
     def _queue_prune_role(self, main: Key) -> None:
         if name := named_prune_role(main, self._cache.roles):
@@ -126,8 +130,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             for key in self._cache.roles_by_parent:
                 self.changed(key)
         elif parent in self._cache.roles_by_parent:
-            if is_template(parent):  # its deletion has no grace period, and a permit may just have started
-                self._checks.outdate(parent)
+            self._checks.outdate(parent)
             self._queue.follow(parent)
 
     async def _reconcile(self, key: Key) -> None:
@@ -149,23 +152,28 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         try:
             if terminating(manifest):
                 await self._release(key, owner, metadata)
-            elif await self._has_ended(key, owner, metadata) or await self._is_obsolete(key, owner):
-                version = metadata["resourceVersion"]
-                await self._cluster.delete(resource, key.namespace, key.name, uid=metadata["uid"], resource_version=version)
-                log.info("generated role deleted", role=str(key))
-            elif is_prune_role(key) or not is_template(owner):
-                # RBAC needs neither `bind` nor `escalate` for a finalizer.
+            elif await self._has_ended(key, owner, metadata) or await self._is_obsolete(key, owner, metadata):
+                await self._delete(key, metadata)
+            elif is_prune_role(key):  # RBAC needs neither `bind` nor `escalate` for a finalizer
                 is_guarded = await self._guards(key, owner, metadata)
                 await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=is_guarded)
         except Forbidden as problem:
             log.warning(self.failure, role=str(key), reason=str(problem.reason), message=str(problem))
             self.later(key, FORBIDDEN_DELAY)
 
+    async def _delete(self, key: Key, metadata: Manifest) -> None:
+        """The finalizer is removed first, because a tool cannot apply a role again while it is being deleted."""
+        resource = RBAC_RESOURCES[key.kind]
+        await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=False)
+        version = "" if FINALIZER in (metadata.get("finalizers") or ()) else metadata["resourceVersion"]
+        await self._cluster.delete(resource, key.namespace, key.name, uid=metadata["uid"], resource_version=version)
+        log.info("generated role deleted", role=str(key))
+
     def _is_cached(self, owner: Key) -> bool:
         return owner in self._cache.template_keys or self._cache.find(owner) is not None
 
     async def _guards(self, key: Key, owner: Key, metadata: Manifest) -> bool:
-        """Whether a role needs the finalizer. The cache may lag, or lack the parent's API group."""
+        """Whether a prune role needs the finalizer. The cache may lag, or lack the parent's API group."""
         if self._is_cached(owner):
             return True
         if FINALIZER not in (metadata.get("finalizers") or ()):
@@ -189,23 +197,22 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         if self._now() < end:
             self.later(key, min((end - self._now()).total_seconds(), NEEDED_DELAY))
             return False
-        if is_template(owner) and await self._checks.is_needed(key, owner):
+        if is_template(owner) and await self._checks.has_permits(owner):
             self.later(key, NEEDED_DELAY)
             return False
         return await read_owner(self._cluster, owner) is None
 
-    async def _is_obsolete(self, key: Key, owner: Key) -> bool:
-        """Whether a later output has replaced a role, and no target needs it."""
+    async def _is_obsolete(self, key: Key, owner: Key, metadata: Manifest) -> bool:
+        """Whether a role has left the output, and no target needs it."""
         if not is_replaced(key, self._cache.roles):
-            self._replaced.pop(key, None)
+            self._outdated.pop(key, None)
+            self._note_need(key, owner, is_needed=False)
             return False
-        age = self._now() - self._replaced.setdefault(key, self._now())
-        if age < GRACE:  # its binding may be applied in a moment
-            self.later(key, RECHECK_DELAY)
+        if (left := self._outdated_since(key, metadata) + GRACE - self._now()) > timedelta():
+            self.later(key, min(left.total_seconds(), NEEDED_DELAY))
             return False
         self.later(key, NEEDED_DELAY)
-        is_overdue = bool(owner.namespace) and age >= TENANT_LIMIT
-        if not is_overdue and not self._is_in_deleted_namespace(key) and await self._checks.is_needed(key, owner):
+        if await self._stays(key, owner, metadata):
             return False
 
         bindings = {}
@@ -215,56 +222,49 @@ class GeneratedRoleLoop(StatusLoop[Key]):
                 bindings[each] = found
         return is_replaced(key, bindings)
 
-    def _is_in_deleted_namespace(self, key: Key) -> bool:
-        """The targets there are deleted anyway."""
-        return terminating(self._cache.namespaces.get(key.namespace))
+    def _outdated_since(self, key: Key, metadata: Manifest) -> datetime:
+        if self._outdated.get(key, ("",))[0] != metadata["uid"]:
+            self._outdated[key] = metadata["uid"], self._now()
+        return self._outdated[key][1]
 
     async def _release(self, key: Key, owner: Key, metadata: Manifest) -> None:
-        """Let a deleted role end as soon as it may."""
+        """Let a deleted role end as soon as it may. Releases 0.5.0 and 0.6.0 have added the finalizer to every role."""
         resource = RBAC_RESOURCES[key.kind]
         if FINALIZER not in (metadata.get("finalizers") or ()):
             if key.kind == "Role":  # it still grants its rules, and a tenant can add a finalizer
                 patch = {"metadata": {"uid": metadata["uid"]}, "rules": None}
                 await self._cluster.merge_patch(resource, key.namespace, key.name, patch)
-        elif delay := await self._stay(key, owner, metadata):
-            self.later(key, delay)
+        elif is_prune_role(key) and not self._is_applied_again(key, metadata) and await self._stays(key, owner, metadata):
+            self.later(key, NEEDED_DELAY)
         else:
             await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=False)
 
-    async def _stay(self, key: Key, owner: Key, metadata: Manifest) -> float:
-        """The seconds until the next check of a deleted role, or 0 if it must end."""
-        if self._noticed.get(key, ("",))[0] != metadata["uid"]:
-            self._noticed[key] = metadata["uid"], self._now()
+    async def _stays(self, key: Key, owner: Key, metadata: Manifest) -> bool:
+        """Whether a deleted or replaced role stays for a target."""
+        since = self._outdated_since(key, metadata)
+        is_late = self._now() >= since + TENANT_LIMIT
         parent = self._cache.find(owner)
         is_exposed = bool(owner.namespace or (parent and exposure(parent, self._cache.tenancy.owner)))
-        is_late = self._now() >= self._noticed[key][1] + TENANT_LIMIT
-        if (is_exposed and is_late) or self._is_in_deleted_namespace(key):
-            return 0.0
+        if (is_exposed and is_late) or terminating(self._cache.namespaces.get(key.namespace)):
+            return False
+        if not is_prune_role(key):
+            return is_template(owner) and await self._checks.has_permits(owner)
 
-        deleted = parse_time(metadata["deletionTimestamp"])
-        # A revert cannot apply a role while it is being deleted, so one that an edit has replaced gets no grace.
-        grace_end = self._now() if is_edited_away(key, self._cache.roles) else deleted + GRACE
-        if awaits_parent(parent, grace_end, self._now()):
-            return RECHECK_DELAY
-        if is_prune_role(key) and not self._is_applied_again(key, deleted) and await self._is_needed(key, owner, is_late=is_late):
-            return NEEDED_DELAY
-        # The cache may lag, or lack the parent's API group.
-        return RECHECK_DELAY if awaits_parent(await read_owner(self._cluster, owner), grace_end, self._now()) else 0.0
+        if is_template(owner):  # it may be deleted too, so the records show an exposed runner
+            homes = {runner.partition("/")[0] for runner in await self._checks.waiting_runners(key, owner)}
+            is_needed = any(not is_late or home not in self._cache.tenancy.owner for home in homes)
+        else:
+            is_needed = await self._checks.is_needed(key, owner)
+        self._note_need(key, owner, is_needed=is_needed and key in self._cache.roles)
+        return is_needed or not self._checks.has_read_since(owner, since)
 
-    async def _is_needed(self, key: Key, owner: Key, *, is_late: bool) -> bool:
-        """Whether a target needs a deleted prune role. A template may be deleted too, so the records show an exposed runner."""
-        if not is_template(owner):
-            return await self._checks.is_needed(key, owner)
-        homes = {runner.partition("/")[0] for runner in await self._checks.waiting_runners(key, owner)}
-        return any(not is_late or home not in self._cache.tenancy.owner for home in homes)
-
-    def _is_applied_again(self, key: Key, deleted: datetime) -> bool:
+    def _is_applied_again(self, key: Key, metadata: Manifest) -> bool:
         """Whether an output has named a prune role after its deletion, as in a revert. It can be created only after its end."""
         roles = self._cache.roles
         if is_replaced(key, roles):
             return False
         written = roles[naming_binding(key, roles)]["written"]
-        return bool(written) and parse_time(written) > deleted
+        return bool(written) and parse_time(written) > parse_time(metadata["deletionTimestamp"])
 
 
 def _cached(metadata: Manifest) -> Manifest:

@@ -9,6 +9,7 @@
 | targets with the label copyhold.dev/managed, by kind | metadata | the unit of a target that differs from its record |
 | sources, by query | metadata | the units that read them |
 | a limited number of unmanaged objects | metadata | the unit that waits for the object |
+| roles and bindings | metadata | the check of the generated ones |
 | ServiceAccounts, once a permit template exists | metadata | the templates that use the ServiceAccount |
 | CRDs; Copyhold's admission policies | metadata | the parents that use or wait for a kind; the repair of the policies |
 """
@@ -46,7 +47,6 @@ from manager.reconcile.context import Wait
 from manager.reconcile.planning.index import TargetIndex
 from manager.reconcile.rendering.sources import Source
 from policy.kube.history import in_etcd
-from policy.rbac import generated
 from policy.tenancy import CAPSULE_CRD, TenantSource, terminating, why_unknown
 
 log = structlog.get_logger("copyhold")
@@ -399,9 +399,9 @@ class Informers:
         self._follow(SERVICE_ACCOUNTS, SERVICE_ACCOUNTS, changed, metadata=True, seen=listed)
 
     def generated_roles(self, changed: Callable[[str, Event], None]) -> None:
-        """Watch the roles and bindings that `copyhold rbac` has printed. `changed` also receives the kind."""
+        """Watch all roles and bindings, because no selector matches all generated ones. `changed` also receives the kind."""
         for kind, resource in RBAC_RESOURCES.items():
-            self._follow(("generated", kind), resource, partial(changed, kind), metadata=True, labels=generated.SELECTOR)
+            self._follow(("generated", kind), resource, partial(changed, kind), metadata=True)
 
     # Unmanaged objects.
 

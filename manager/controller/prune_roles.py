@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 
 from apis.copyhold.resourcepermit import KIND as PERMIT
+from apis.intent import Family
 from apis.kind import Kind, Parent, find
 from apis.meta import Key, Manifest, text_at
 from apis.problems import Gone, Problem
@@ -19,12 +20,12 @@ from manager.kube.interfaces import ClusterReader, Resource
 from manager.kube.resources import RBAC_RESOURCES
 from policy.rbac.generated import is_template
 from policy.rbac.permissions import BINDINGS, Permission
-from policy.rbac.prune_roles import awaits_release, is_prune_role, needs_old_role, patch_permissions
+from policy.rbac.prune_roles import awaits_release, needs_old_role, patch_permissions
 from policy.rbac.root_binding import current_prune_bindings, root_binding
 from policy.tenancy import terminating
 
 MAX_AGE = timedelta(seconds=10)
-"""How long a read of an inventory is used. It is below `GRACE`, so the read that ends a role is later than its replacement."""
+"""How long a read of an inventory is used."""
 
 
 async def read_owner(reader: ClusterReader, owner: Key, *, metadata: bool = True) -> Parent | None:
@@ -40,6 +41,11 @@ async def read_owner(reader: ClusterReader, owner: Key, *, metadata: bool = True
 
 def _resource(kind: Kind) -> Resource:
     return Resource(kind.group, kind.version, kind.kind, kind.plural, kind.namespaced)
+
+
+def _is_instance(key: Key) -> bool:
+    kind = find(key.group, key.kind)
+    return kind is not None and kind.family is not Family.NATIVE
 
 
 def _has_targets(permit: Parent, template: Key) -> bool:
@@ -66,10 +72,8 @@ class PruneRoleChecks:
         self._reads: dict[Key, _Read] = {}
 
     async def is_needed(self, key: Key, owner: Key) -> bool:
-        """Whether a replaced or deleted object must stay for a target. Raises the problems of reading."""
-        if is_template(owner):
-            return await self._has_permits(owner)
-        if not is_prune_role(key) or not (records := await self._records(owner, key.namespace)):
+        """Whether a parent's replaced or deleted prune role or binding must stay for a target. Raises the problems of reading."""
+        if not (records := await self._records(owner, key.namespace)):
             return False
         old = await self._permissions([key])
         namespaces = {"", *(record.key.namespace for record in records)}
@@ -79,7 +83,7 @@ class PruneRoleChecks:
 
     async def waiting_runners(self, key: Key, template: Key) -> set[str]:
         """The runners that need a template's prune role or binding to revoke a target. Raises the problems of reading."""
-        if not is_prune_role(key) or not (records := await self._records(template, key.namespace)):
+        if not (records := await self._records(template, key.namespace)):
             return set()
         granted = await self._permissions([key])
         runners = {record.account for record in records if awaits_release(record, granted)}
@@ -93,7 +97,13 @@ class PruneRoleChecks:
         if owner in self._reads:
             self._reads[owner].time = None
 
-    async def _has_permits(self, template: Key) -> bool:
+    def has_read_since(self, owner: Key, since: datetime) -> bool:
+        """Whether the latest answer has included the targets that existed at this time."""
+        time = self._reads[owner].time if owner in self._reads else None
+        return time is not None and time >= since
+
+    async def has_permits(self, template: Key) -> bool:
+        """Whether a permit of the template has targets. Raises the problems of reading."""
         if any(_has_targets(permit, template) for permit in self._cache.permits(template.kind, template.name)):
             return True
         return bool(await self._read_permits(template))  # the cache may lag, or lack permits
@@ -122,18 +132,16 @@ class PruneRoleChecks:
         return granted
 
     async def _records(self, owner: Key, namespace: str) -> Sequence[Record]:
-        if owner not in self._reads:
-            self._reads[owner] = _Read()
-            asyncio.get_running_loop().call_later(MAX_AGE.total_seconds(), self._reads.pop, owner)
-        read = self._reads[owner]
+        read = self._reads.setdefault(owner, _Read())
         async with read.lock:
             now = self._now()
             if read.time is None or now - read.time >= MAX_AGE:
+                read.time = now  # `outdate` may reset it during the read
                 try:
                     read.result = await self._load(owner)
                 except Problem as problem:
                     read.result = problem
-                read.time = now
+                asyncio.get_running_loop().call_later(MAX_AGE.total_seconds(), self._reads.pop, owner, None)
         if isinstance(read.result, Problem):
             raise read.result.with_traceback(None)
         return read.result.get(namespace, ())
@@ -141,14 +149,18 @@ class PruneRoleChecks:
     async def _load(self, owner: Key) -> dict[str, list[Record]]:
         inventories = Inventories(self._reader, self._cache)
         by_namespace: dict[str, list[Record]] = {}
-        for parent in await self._read_parents(owner):
-            for record in (await inventories.of(parent)).values():
-                for namespace in {"", record.key.namespace}:
-                    by_namespace.setdefault(namespace, []).append(record)
+        records = [record for parent in await self._read_parents(owner) for record in (await inventories.of(parent)).values()]
+        # The output for a GlobalTenantResource also has the roles for the Template instances among its targets.
+        keys = [record.key for record in records if not owner.namespace and _is_instance(record.key)]
+        for instance in filter(None, map(self._cache.find, keys)):
+            records += (await inventories.of(instance)).values()
+        for record in records:
+            for namespace in {"", record.key.namespace}:
+                by_namespace.setdefault(namespace, []).append(record)
         return by_namespace
 
     async def _read_parents(self, owner: Key) -> list[Parent]:
         if is_template(owner):
             return await self._read_permits(owner)
         parent = await read_owner(self._reader, owner, metadata=False)
-        return [] if parent is None or parent.deleting else [parent]  # the finalizer keeps all roles of a deleted one
+        return [] if parent is None else [parent]

@@ -71,7 +71,7 @@ class ReplicaScheduler:
             refresh=self._refresh,
             await_tenancy=partial(await_tenancy, self.cluster, cache),
             limit=self.limit.apply,
-            keeps_roles=cache.has_deleted_binding,
+            keeps_roles=cache.has_prune_binding,
             deleted_roles=cache.deleted_roles,
             budget=self.budget,
             memory=self.memory if parent is not None and parent.kind.namespaced and not parent.traits.temporary else None,

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from apis.intent import Family
 from apis.kind import Parent
 from apis.meta import Key, Manifest, text_at
-from policy.rbac.generated import LABELS, role_name, split_name
+from policy.rbac.generated import is_generated, role_name, split_name
 from policy.rbac.permissions import WATCH_LABEL, Permission, permissions_of
 from policy.rbac.root_binding import has_list, is_edited_away, listed_namespaces, listing, root_binding
 from policy.tenancy import labels_of
@@ -16,11 +16,6 @@ Grants = dict[Key, set[Permission]]
 
 CONTROLLER = Key("", "Copyhold's", "", "controller")
 """The subject of the aggregated watch roles."""
-
-
-def is_generated(manifest: Manifest) -> bool:
-    """Whether an object has the label of `copyhold rbac`."""
-    return LABELS.items() <= labels_of(manifest).items()
 
 
 def belongs_to(key: Key, parent: Parent) -> bool:

@@ -1,35 +1,47 @@
-"""The roles and bindings that `copyhold rbac` prints: their names, and how long they outlive their deletion or their parent."""
+"""The roles and bindings that `copyhold rbac` prints: their names and labels, and how long they outlive their use."""
 
 import re
-from datetime import datetime, timedelta
+from datetime import timedelta
 
 from apis.copyhold import globalresourcepermittemplate, resourcepermittemplate
 from apis.intent import Family
 from apis.kind import EVERY, Kind, Parent, parents
-from apis.meta import GROUP, Key
+from apis.meta import GROUP, Key, Manifest
+from policy.tenancy import labels_of
 
 TEMPLATES = (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)
 """The kinds that have roles, and no targets of their own."""
 
-LABELS = {"app.kubernetes.io/managed-by": "copyhold-rbac"}
-"""The labels of every printed object."""
+GENERATED = f"{GROUP}/generated"
+MANAGED_BY = "app.kubernetes.io/managed-by"
 
-ANNOTATIONS = {"argocd.argoproj.io/sync-options": "PruneLast=true"}
-"""The annotations of every printed object. Argo CD would otherwise wait for a deleted role before it deletes the parent."""
+LABELS = {GENERATED: "true", MANAGED_BY: "copyhold-rbac"}
+"""The labels of every printed object. Releases before 0.7.0 printed only the second, whose value Helm overwrites."""
 
-SELECTOR = ",".join(f"{key}={value}" for key, value in LABELS.items())
+_SYNC_OPTIONS = "argocd.argoproj.io/sync-options"
+
+ANNOTATIONS = {_SYNC_OPTIONS: "PruneLast=true"}
+"""The annotations of every printed object. Argo CD then deletes a parent's roles together with that parent."""
+
+KEEP_ANNOTATIONS = {
+    _SYNC_OPTIONS: "Prune=false,Delete=false",
+    "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
+    "helm.sh/resource-policy": "keep",
+    "kustomize.toolkit.fluxcd.io/prune": "disabled",
+}
+"""The annotations of a prune role and its binding, which the controller deletes. A tool would wait for `FINALIZER`."""
 
 FINALIZER = f"{GROUP}/prune-first"
-"""The controller adds it while the parent exists. It is not printed, because Git would bring it back after an uninstall."""
+"""It keeps a prune role that kubectl deletes. It is not printed, because Git would bring it back after an uninstall."""
 
 ENDS_WITH_PARENT = f"{GROUP}/ends-with-parent"
 """The annotation with which `apply` and `delete` ask the controller to delete a role after its parent."""
 
 GRACE = timedelta(seconds=30)
-"""How long a deleted role waits for the deletion of its parent."""
+"""How long a role waits for the root binding that lists it. A tool applies one object after the other."""
 
 TENANT_LIMIT = timedelta(minutes=10)
-"""How long a role stays after its deletion if a tenant can use it. The tenant could otherwise keep it by blocking a removal."""
+"""How long an old role stays if a tenant can use it. The tenant could otherwise keep it by blocking a removal."""
 
 PARENT_DELAY = timedelta(hours=1)
 """How long a new role waits for its parent. A command and a restore both write the roles first."""
@@ -55,6 +67,8 @@ def _word(kind: Kind) -> str:
 
 def parent_of_role(name: str) -> Key | None:
     """The inverse of `role_name`, for a parent or a permit template."""
+    if not name.startswith("copyhold:"):  # the controller asks for every role and binding in the cluster
+        return None
     for kind in (*parents(EVERY), *TEMPLATES):
         if name.startswith(prefix := f"copyhold:{_word(kind)}:"):
             first, second, *_ = [*name.removeprefix(prefix).split(":"), ""]
@@ -76,8 +90,12 @@ def split_name(name: str) -> tuple[str, str]:
     return found[1], found[2]
 
 
-def awaits_parent(parent: Parent | None, grace_end: datetime, now: datetime) -> bool:
-    """Whether any deleted role of this parent must stay, because the parent is being deleted or may be in a moment."""
-    if parent is None:
-        return False
-    return parent.kind.finalizer in parent.finalizers if parent.deleting else now < grace_end
+def is_generated(manifest: Manifest) -> bool:
+    """Whether `copyhold rbac` has printed a role, a binding or a ServiceAccount."""
+    labels, metadata = labels_of(manifest), manifest["metadata"]
+    if GENERATED in labels or labels.get(MANAGED_BY) == LABELS[MANAGED_BY]:
+        return True
+    # A tool may have overwritten the label of an earlier release.
+    has_annotations = ANNOTATIONS.items() <= (metadata.get("annotations") or {}).items()
+    is_account = manifest.get("kind") == "ServiceAccount" and has_annotations
+    return MANAGED_BY in labels and (is_account or parent_of_role(metadata["name"]) is not None)

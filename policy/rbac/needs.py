@@ -88,7 +88,8 @@ class Needs:
     resources: set[tuple[str, str]] = field(default_factory=set)
     warnings: list[str] = field(default_factory=list)
     gaps: list[str] = field(default_factory=list)  # those of the warnings that make the parent fail without other roles
-    releasing: set[Permission] = field(default_factory=set)  # those that revoke targets other than roles and bindings
+    releasing: set[Permission] = field(default_factory=set)  # those that prune targets other than roles and bindings
+    revoking: set[Permission] = field(default_factory=set)  # those that prune roles and bindings
 
 
 def targets_of(group: Group) -> Iterator[Manifest]:
@@ -202,7 +203,7 @@ class _Collector:
         return self.outline.namespaces if found == EVERYWHERE and self.outline.confined else found
 
     def _grant(self, namespaces: Iterable[str], group: str, plural: str, names: Iterable[str], verbs: Iterable[str]) -> None:
-        self.found.permissions.update(map(Permission._make, product(namespaces, [group], [plural], names, verbs)))
+        self.found.permissions.update(_each(namespaces, group, plural, names, verbs))
 
     def _use(self, kind: GroupKind, namespaces: Iterable[str], names: Iterable[str], verbs: Iterable[str]) -> None:
         self.found.resources.add(resource := (kind[0], self.resources[kind].plural))
@@ -243,8 +244,14 @@ class _Collector:
     def _add_release(
         self, kind: GroupKind, plural: str, namespaces: Iterable[str], names: Iterable[str], verbs: Iterable[str]
     ) -> None:
-        if kind not in ROLES | BINDINGS:  # the controller may revoke these itself
-            self.found.releasing.update(map(Permission._make, product(namespaces, [kind[0]], [plural], names, verbs)))
+        found = self.found.revoking if kind in ROLES | BINDINGS else self.found.releasing
+        found.update(_each(namespaces, kind[0], plural, names, verbs))
+
+    def _allow_rbac_writes(self, permissions: Iterable[Permission]) -> None:
+        """RBAC requires these for every patch of a role or a binding, also for one that releases or orphans it."""
+        for each in permissions:
+            self.found.permissions.add(each)
+            self.found.revoking.add(each)
 
     def _add_assignment(self, namespace: _Target) -> None:
         """Add the permission to label a Namespace for a Tenant, unless a tenant could choose that Tenant."""
@@ -262,14 +269,15 @@ class _Collector:
         partial = role.policy.creation is not Creation.OWNER and ("rules" not in role.manifest or bool(role.policy.merge_lists))
         granted = None if partial or role.manifest.get("aggregationRule") else self._role_permissions(role)
         if granted is not None:
-            self.found.permissions |= granted
+            self._allow_rbac_writes(granted)
             self.covered.append(role)
             return
         cause = f"the rules of a {role.kind[1]} have a wildcard, or are not all written literally"
         if not self.outline.may_escalate:
             self._warn(role.place, f"{cause}, and the ServiceAccount needs every permission in them: {_BY_HAND}")
             return
-        self._grant(role.namespaces, RBAC, self.resources[role.kind].plural, self._values(role.name), ["escalate"])
+        plural = self.resources[role.kind].plural
+        self._allow_rbac_writes(_each(role.namespaces, RBAC, plural, self._values(role.name), ["escalate"]))
         self._warn(role.place, f"{cause}, so the output has the verb escalate, which can grant any permission: review it")
 
     def _role_permissions(self, role: _Target) -> set[Permission] | None:
@@ -312,7 +320,7 @@ class _Collector:
             elif all(names) or _has_role(self.targets, target, kind, name):
                 for _, role_kind in ROLES:
                     if role_kind == kind or not is_fixed(kind):
-                        self._grant(target.namespaces, RBAC, f"{role_kind.lower()}s", names, ["bind"])
+                        self._allow_rbac_writes(_each(target.namespaces, RBAC, f"{role_kind.lower()}s", names, ["bind"]))
             else:
                 cause = f"the roleRef of a {target.kind[1]} is not written literally"
                 remedy = f"list the roles that it may name in metadata.annotations, as in `{BIND_ROLES}: view,edit`"
@@ -339,23 +347,24 @@ class _Collector:
             removing = ("get", "patch") if released else PRUNING
             verbs = WRITE if self.incomplete else removing
             missing = [verb for verb in verbs if not Permission(namespace, group, record.resource, name, verb).is_among(planned)]
-            self._grant(EVERYWHERE if anywhere else [namespace], group, record.resource, [name], missing)
+            namespaces = EVERYWHERE if anywhere else [namespace]
+            self._grant(namespaces, group, record.resource, [name], missing)
             self.found.resources.add((group, record.resource))
-            self._add_release((group, kind), record.resource, [namespace], [name], removing)
+            self._add_release((group, kind), record.resource, namespaces, [name], removing)
             if "patch" in missing and (group, kind) in ROLES | BINDINGS and (self.incomplete or (released and record.uid)):
                 self._warn("status", f"to change {kind} {name}, the ServiceAccount needs the permissions in it: {_BY_HAND}")
 
     def result(self) -> Needs:
         permissions = self.found.permissions if self.outline.may_escalate else self._for_tenants()
         releasing = {each for each in self.found.releasing if each.is_among(permissions)}
+        revoking = {each for each in self.found.revoking if each.is_among(permissions)}
         if self.outline.may_escalate and self.outline.scope is RoleScope.CLUSTER:
-            permissions = {each._replace(namespace="") for each in permissions}
-            releasing = {each._replace(namespace="") for each in releasing}
+            permissions, releasing, revoking = map(_cluster_wide, (permissions, releasing, revoking))
         self._warn_of_secrets(permissions)
         if any(each.verb == "bind" and not each.name for each in permissions):
             self._warn("", "the output has the verb bind without resourceNames, which can grant any role: review it")
         used = self.found.resources & {(each.group, each.resource) for each in permissions}
-        return Needs(permissions, used, list(dict.fromkeys(self.found.warnings)), self.found.gaps, releasing)
+        return Needs(permissions, used, list(dict.fromkeys(self.found.warnings)), self.found.gaps, releasing, revoking)
 
     def _warn_of_secrets(self, permissions: set[Permission]) -> None:
         places = {each.namespace for each in permissions if (each.group, each.resource, each.name) == ("", "secrets", "")}
@@ -377,6 +386,14 @@ class _Collector:
             listed = some(sorted(set(map(str, refused))))
             self._warn("", f"tenants can use its ServiceAccount, so the output leaves out {listed}: if that is safe, {_BY_HAND}")
         return self.found.permissions - refused
+
+
+def _each(namespaces: Iterable[str], group: str, plural: str, names: Iterable[str], verbs: Iterable[str]) -> Iterator[Permission]:
+    return map(Permission._make, product(namespaces, [group], [plural], names, verbs))
+
+
+def _cluster_wide(permissions: Iterable[Permission]) -> set[Permission]:
+    return {each._replace(namespace="") for each in permissions}
 
 
 def _has_role(roles: Iterable[_Target], binding: _Target, kind: str, name: str) -> bool:

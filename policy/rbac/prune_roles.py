@@ -1,4 +1,4 @@
-"""The role with which a parent prunes a target after an edit has narrowed its generated role.
+"""The role with which a parent prunes a target after its other generated roles are narrowed or deleted.
 
 Its name has a digest of its content, so an edit replaces it. The old role stays only for the targets that need it.
 That of a permit template leaves out roles and bindings, which the controller may revoke itself.
@@ -12,36 +12,27 @@ from apis.record import Record
 from policy.plan.changes import withdrawal
 from policy.plan.messages.failures import some
 from policy.rbac.generated import FINALIZER, PRUNE, split_name
-from policy.rbac.permissions import PRUNING, Permission, annotated, binding, rbac_object
+from policy.rbac.permissions import Permission, annotated, binding, by_namespace, rbac_object, rules
 from policy.ssa.payload import digest_of
-from policy.tenancy import terminating
 
 PRUNE_ROLE = f"{GROUP}/prune-role"
 """The annotation in which the binding of a Role names its current prune role."""
 
 
-def prune_rules(rules: Iterable[Manifest]) -> list[Manifest]:
-    """The part of these rules that prunes targets."""
-    writing = (rule for rule in rules if "resources" in rule and {"patch", "delete"}.intersection(rule["verbs"]))
-    return [rule | {"verbs": [verb for verb in rule["verbs"] if verb in PRUNING]} for rule in writing]
-
-
-def with_prune_roles(objects: Iterable[Manifest], account: Identity, only: list[Manifest] | None = None) -> Iterator[Manifest]:
-    """The output of `roles_and_bindings`, with a prune role and its binding after each role that writes targets.
-
-    A local permit template has one role, and `only` has the rules of its prune role.
-    """
+def with_prune_roles(objects: Iterable[Manifest], account: Identity, pruning: Collection[Permission]) -> Iterator[Manifest]:
+    """The output of `roles_and_bindings`, with a prune role and its binding after each role in a namespace of `pruning`."""
+    places = by_namespace(pruning)
     pairs = iter(objects)
     for role, bound in zip(pairs, pairs, strict=True):
-        rules = prune_rules(role["rules"]) if only is None else only
-        if not rules:
+        namespace = text_at(role, "metadata", "namespace")
+        if namespace not in places:
             yield from (role, bound)
             continue
-        namespace = text_at(role, "metadata", "namespace")
-        name = f"{role['metadata']['name']}:{PRUNE}{digest_of([account.user, rules])[:8]}"
+        granted = rules(places[namespace])
+        name = f"{role['metadata']['name']}:{PRUNE}{digest_of([account.user, granted])[:8]}"
         yield role
         yield annotated(bound, {PRUNE_ROLE: name})
-        yield rbac_object(role["kind"], name, namespace) | {"rules": rules}
+        yield rbac_object(role["kind"], name, namespace) | {"rules": granted}
         yield binding(name, role["kind"], account, namespace)
 
 
@@ -63,16 +54,11 @@ def patch_permissions(role: Manifest, namespace: str) -> set[Permission]:
     }
 
 
-def is_waiting(key: Key, manifest: Manifest) -> bool:
-    """Whether an object is a deleted prune role or binding that the controller keeps."""
-    return terminating(manifest) and FINALIZER in (manifest["metadata"].get("finalizers") or ()) and is_prune_role(key)
-
-
 def describe_wait(roles: Sequence[Key]) -> str:
-    """The message of a parent whose deleted prune roles stay."""
+    """The message of a parent whose deleted or replaced prune roles stay."""
     return (
         f"the deletion of {some([str(key) for key in roles])} waits while targets need these permissions to be pruned: "
-        f"to end them at once, remove their finalizer {FINALIZER}"
+        f"to end them at once, delete them, and remove their finalizer {FINALIZER}"
     )
 
 

@@ -16,7 +16,7 @@ from apis.kind import Parent
 from apis.meta import GROUP, RBAC, Key, Manifest, Ref, text_at
 from policy.rbac.generated import GRANT, PRUNE, WATCH, parent_of_role, role_name, split_name
 from policy.rbac.permissions import Permission, annotated, binding, by_namespace, rbac_object, rules
-from policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role, prune_rules
+from policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role
 from policy.ssa.payload import digest_of
 from policy.tenancy import terminating
 
@@ -32,29 +32,19 @@ Roles = Mapping[Key, Manifest]
 
 
 def cluster_roles(
-    name: str,
-    account: Identity,
-    permissions: Collection[Permission],
-    watch: Manifest | None,
-    *,
-    prunes: bool,
-    releasing: Collection[Permission] = (),
+    name: str, account: Identity, permissions: Collection[Permission], watch: Manifest | None, *pruning: Collection[Permission]
 ) -> list[Manifest]:
-    """The root, and ClusterRoles with their bindings. With `prunes`, each role that writes targets has a prune role.
+    """The root, and ClusterRoles with their bindings. Each set in `pruning` gets prune roles of its own.
 
-    The prune roles of a permit template have only the permissions in `releasing`.
     A namespace admin can bind any role whose permissions they have. The name of a role therefore changes with its rules.
     """
-    parts = []
-    for namespace, granted in by_namespace(permissions).items():
-        parts += [(namespace, GRANT, rules(granted)), (namespace, PRUNE, prune_rules(rules(granted)) if prunes else [])]
-    parts += [(namespace, PRUNE, rules(granted)) for namespace, granted in by_namespace(releasing).items()]
+    sets = [(GRANT, permissions), *((PRUNE, each) for each in pruning)]
+    parts = [(namespace, prefix, rules(granted)) for prefix, each in sets for namespace, granted in by_namespace(each).items()]
 
     objects = []
     for namespace, prefix, part in parts:
-        if part:
-            role = _with_digest(name, prefix, [account.user, part, bool(namespace)])
-            objects += [rbac_object("ClusterRole", role) | {"rules": part}, binding(role, "ClusterRole", account, namespace)]
+        role = _with_digest(name, prefix, [account.user, part, bool(namespace)])
+        objects += [rbac_object("ClusterRole", role) | {"rules": part}, binding(role, "ClusterRole", account, namespace)]
     if watch is not None:
         objects.append(watch | {"metadata": watch["metadata"] | {"name": _with_digest(name, WATCH, watch["rules"])}})
     found = {Ref.of(each).key: each for each in objects}  # namespaces with the same rules share a role

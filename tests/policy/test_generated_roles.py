@@ -1,14 +1,11 @@
-"""The names of generated roles, and how long a deleted one stays."""
-
-from datetime import UTC, datetime, timedelta
+"""The names and labels by which Copyhold knows its generated objects."""
 
 import pytest
 
-from apis.copyhold.globaltenantresource import KIND as GLOBAL
 from apis.kind import EVERY, Parent, parents
-from policy.rbac.generated import GRACE, TEMPLATES, awaits_parent, parent_of_role, role_name
+from policy.rbac.generated import ANNOTATIONS, GENERATED, MANAGED_BY, TEMPLATES, is_generated, parent_of_role, role_name
 
-DELETED = datetime(2026, 1, 1, tzinfo=UTC)
+ROLE = "copyhold:globaltenantresource:app"
 
 
 def parent(kind, **metadata):
@@ -24,13 +21,19 @@ def test_the_name_of_a_role_identifies_its_parent(kind):
 
 
 @pytest.mark.parametrize(
-    ("owner", "seconds", "stays"),
+    ("kind", "name", "labels", "annotations", "generated"),
     [
-        (None, 0, False),
-        (parent(GLOBAL), 29, True),
-        (parent(GLOBAL), 30, False),
-        (parent(GLOBAL, deletionTimestamp="x"), 9999, True),
+        ("Role", ROLE, {GENERATED: "true", MANAGED_BY: "Helm"}, {}, True),
+        ("Role", ROLE, {GENERATED: "true"}, {}, True),
+        ("Role", ROLE, {MANAGED_BY: "copyhold-rbac"}, {}, True),
+        ("Role", ROLE, {MANAGED_BY: "Helm"}, {}, True),
+        ("Role", ROLE, {}, {}, False),
+        ("Role", "app", {MANAGED_BY: "Helm"}, ANNOTATIONS, False),
+        ("ServiceAccount", "app", {GENERATED: "true", MANAGED_BY: "Helm"}, {}, True),
+        ("ServiceAccount", "app", {MANAGED_BY: "copyhold-rbac"}, {}, True),
+        ("ServiceAccount", "app", {MANAGED_BY: "Helm"}, ANNOTATIONS, True),
+        ("ServiceAccount", "app", {MANAGED_BY: "Helm"}, {}, False),
     ],
 )
-def test_a_deleted_role_stays_only_for_a_deleted_parent(owner, seconds, stays):
-    assert awaits_parent(owner, DELETED + GRACE, DELETED + timedelta(seconds=seconds)) == stays
+def test_a_tool_may_overwrite_the_common_label(kind, name, labels, annotations, generated):
+    assert is_generated({"kind": kind, "metadata": {"name": name, "labels": labels, "annotations": annotations}}) == generated

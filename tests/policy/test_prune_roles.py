@@ -14,12 +14,12 @@ NAME = "copyhold:globaltenantresource:app"
 def printed(*targets, account="sa"):
     granted = {Permission("", "", "secrets", name, verb) for name in targets for verb in WRITE}
     identity = Identity("platform", account)
-    return list(with_prune_roles(roles_and_bindings(NAME, identity, granted | {Permission("", "", "pods", "", "get")}), identity))
+    objects = roles_and_bindings(NAME, identity, granted | {Permission("", "", "pods", "", "get")})
+    return list(with_prune_roles(objects, identity, {each for each in granted if each.verb != "create"}))
 
 
-def test_a_prune_role_neither_creates_nor_reads_sources():
-    assert permissions_of(printed("a")[2]) == {Permission("", "", "secrets", "a", verb) for verb in ("get", "patch", "delete")}
-    assert len(printed()) == 2
+def test_a_role_without_targets_has_no_prune_role():
+    assert (len(printed()), len(printed("a"))) == (2, 4)
 
 
 def test_its_name_changes_with_its_rules_and_its_service_account():

@@ -10,15 +10,15 @@ from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Ref
 from policy.findings.collect import findings
 from policy.kube.timestamps import format_time
-from policy.rbac.generated import ENDS_WITH_PARENT, FINALIZER, LABELS
-from policy.rbac.root_binding import is_replaced
+from policy.rbac.generated import ENDS_WITH_PARENT, FINALIZER, GENERATED, LABELS, MANAGED_BY
+from policy.rbac.permissions import PRUNING, permissions_of
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING
 from tests.support.embedded import beside
 from tests.support.printed_rbac import apply_printed, printed_rbac
 from tests.support.process import place as places
 from tests.support.process import uninstalled
-from tests.support.scenario.generated_roles import ends, folder, is_checked, prune_roles, quick_checks
+from tests.support.scenario.generated_roles import are_guarded, ends, folder, is_checked, prune_roles, quick_checks, remove
 from tests.support.stage import VERSION, config_map
 
 __all__ = ["quick_checks"]
@@ -35,8 +35,7 @@ def test_a_revert_prunes_its_target_long_after_the_roles_were_narrowed(stage, to
     reverted = ref(VERSION, parent["kind"], parent["metadata"]["name"]) | {"spec": parent["spec"] | {"resources": groups}}
     after = apply_printed(stage, printed_rbac(given=[reverted])).objects
     old = [each for each in before if Ref.of(each) not in map(Ref.of, after)]
-    for each in old if tool == "git" else ():
-        stage.api.delete(each).expect(200, 202)
+    remove(stage, tool, old if tool == "git" else ())
     for _ in range(3):  # the controller checks the old role at later and later times
         manager.clock.forward(minutes=20)
         is_checked(manager, old[-1])
@@ -47,18 +46,74 @@ def test_a_revert_prunes_its_target_long_after_the_roles_were_narrowed(stage, to
     assert not any("deletionTimestamp" in stage.read(each)["metadata"] for each in after)
 
 
-@pytest.mark.essential(only="roles first")
-@pytest.mark.e2e(but="roles first")
+@pytest.mark.essential(only="roles first-kubectl")
+@pytest.mark.e2e(but="roles first-kubectl")
+@pytest.mark.parametrize("tool", ["git", "kubectl"])
 @pytest.mark.parametrize(("scope", "order"), [("cluster", 1), ("namespace", -1)], ids=["roles first", "parent first"])
-def test_a_removed_folder_leaves_nothing(stage, scope, order):
+def test_a_removed_folder_leaves_nothing(stage, scope, order, tool):
     space = stage.namespace("team")
-    stage.manager()
+    manager = stage.manager()
     targets = [BINDING, *(config_map(f"c{at}") for at in range(10))]
     parent, printed = folder(stage, space, f"--scope={scope}", targets=targets)
-    for each in [*printed, parent][::order]:
-        stage.api.delete(each).expect(200, 202)
-    for each in (parent, *printed, *(each | {"metadata": each["metadata"] | {"namespace": space}} for each in targets)):
+    remove(stage, tool, [*printed, parent][::order])
+    for each in (parent, *(each | {"metadata": each["metadata"] | {"namespace": space}} for each in targets)):
         stage.gone(each)
+    ends(stage, manager, *printed)
+
+
+def test_only_the_prune_roles_outlive_their_removal(stage):
+    manager = stage.manager()
+    space = stage.namespace("team")
+    parent, printed = folder(stage, space, targets=[config_map("a")])
+    manager.stop()
+    remove(stage, "git", printed)
+    assert [each for each in printed if stage.api.get(each).status == 200] == prune_roles(printed)
+    assert not any("deletionTimestamp" in stage.read(each)["metadata"] for each in prune_roles(printed))
+    stage.api.delete(parent).expect(200, 202)
+    ends(stage, stage.manager(), config_map("a", None, space), parent, *printed)
+
+
+@pytest.mark.e2e
+@pytest.mark.essential(only="orphaned")
+@pytest.mark.parametrize("case", ["orphaned", "shared"])
+def test_the_prune_roles_alone_can_release_a_role_and_a_binding(stage, case):
+    """RBAC requires `bind`, or the permissions of the role, even for a change of the labels."""
+    space = stage.namespace("team")
+    manager = stage.manager()
+    role = ref(BINDING["apiVersion"], "Role", "pods") | {"rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}]}
+    fields = {"targets": [role, BINDING], "policy": {"deletion": "Orphan"} if case == "orphaned" else {}}
+    parent, printed = folder(stage, space, **fields)
+    if case == "shared":
+        stage.ready(stage.global_resource("next", {"namespaceNames": {"include": [space]}, **fields}, scope="AllNamespaces"))
+    remove(stage, "git", [*printed, parent])
+    stage.gone(parent)
+    for each in (role, BINDING):
+        assert parent["metadata"]["uid"] not in str(stage.read(each | {"metadata": each["metadata"] | {"namespace": space}}))
+    ends(stage, manager, *printed)
+
+
+def test_the_prune_role_of_other_targets_can_neither_bind_nor_create_nor_read_sources():
+    context = {"resources": [{"index": "a", "apiVersion": "v1", "kind": "Secret", "namespace": "a", "name": "a"}]}
+    spec = {"serviceAccount": {"name": "app"}, "resources": [{"context": context, "targets": [BINDING, config_map("a")]}]}
+    printed = printed_rbac(given=[ref(VERSION, "GlobalTenantResource", "app") | {"spec": spec}]).objects
+    roles = [{(each.resource, each.verb) for each in permissions_of(role)} for role in prune_roles(printed) if "rules" in role]
+    assert roles == [
+        {("configmaps", verb) for verb in PRUNING},
+        {("rolebindings", verb) for verb in PRUNING} | {("clusterroles", "bind")},
+    ]
+
+
+@pytest.mark.e2e
+def test_the_controller_knows_the_roles_of_release_0_6_0_in_a_chart(stage):
+    manager = stage.manager()
+    space = stage.namespace("team")
+    parent, printed = folder(stage, space, targets=[config_map("a")])
+    manager.stop()
+    for each in printed[:-1]:
+        metadata = {"labels": {GENERATED: None, MANAGED_BY: "Helm"}, "finalizers": [FINALIZER]}
+        stage.api.merge_patch(each, {"metadata": metadata}).expect(200)
+    remove(stage, "kubectl", [*printed, parent])
+    ends(stage, stage.manager(), config_map("a", None, space), parent, *printed)
 
 
 def test_a_removed_folder_waits_for_a_confirmation_without_its_service_account(stage):
@@ -75,14 +130,13 @@ def test_a_removed_folder_waits_for_a_confirmation_without_its_service_account(s
         stage.gone(each)
 
 
-def test_roles_that_are_deleted_long_before_their_parent_still_prune(stage):
-    """Without `PruneLast` on the roles, Argo CD deletes them first."""
+@pytest.mark.parametrize("tool", ["git", "kubectl"])
+def test_roles_that_are_deleted_long_before_their_parent_still_prune(stage, tool):
     space = stage.namespace("team")
     manager = stage.manager()
     parent, printed = folder(stage, space, "--scope=cluster", targets=[config_map("a")], policy={"protect": True})
     waiting = prune_roles(printed)
-    for each in reversed(printed):
-        stage.api.delete(each).expect(200, 202)
+    remove(stage, tool, reversed(printed))
     ends(stage, manager, *(each for each in printed if each not in waiting))
     for _ in range(3):
         manager.clock.forward(minutes=20)
@@ -102,7 +156,7 @@ def test_a_tenant_resource_that_is_deleted_two_minutes_after_its_roles_leaves_no
     parent = ref(VERSION, "TenantResource", stage.name("app"), space) | {"spec": spec}
     printed = apply_printed(stage, printed_rbac(given=[parent])).objects
     stage.ready(stage.create(parent))
-    eventually(lambda: all(FINALIZER in stage.read(each)["metadata"].get("finalizers", ()) for each in printed[:-1]))
+    are_guarded(stage, printed)
     for each in printed:
         stage.api.delete(each).expect(200, 202)
     manager.clock.forward(minutes=2)
@@ -114,14 +168,14 @@ def test_a_tenant_resource_that_is_deleted_two_minutes_after_its_roles_leaves_no
 
 
 @pytest.mark.e2e
-@pytest.mark.essential
-def test_a_deleted_prune_role_that_a_tenant_can_use_ends_in_spite_of_its_targets(stage):
+@pytest.mark.essential(only="kubectl")
+@pytest.mark.parametrize("tool", ["git", "kubectl"])
+def test_a_removed_prune_role_that_a_tenant_can_use_ends_in_spite_of_its_targets(stage, tool):
     space = stage.namespace("team", stage.tenant())
     manager = stage.manager()
     parent, printed = folder(stage, space, home=space, targets=[config_map("a")])
     assert "Tenant solar" in stage.condition(parent, "AccountExposed")["message"]
-    for each in printed:
-        stage.api.delete(each).expect(200, 202)
+    remove(stage, tool, printed)
     manager.clock.forward(minutes=2)
     is_checked(manager, prune_roles(printed)[0])
     for each in prune_roles(printed):
@@ -177,24 +231,6 @@ def test_a_role_that_ends_with_its_parent_waits_for_a_restore_of_that_parent(sta
     stage.gone(ending)
     manager.idle()
     stage.read(of_git)
-
-
-def test_a_replaced_role_is_not_left_in_deletion_where_a_revert_would_lose_it(stage):
-    manager = stage.manager()
-    space = stage.namespace("team")
-    parent, before = folder(stage, space, targets=[config_map("a")])
-    groups = [parent["spec"]["resources"][0] | {"targets": [config_map("b")]}]
-    apply_printed(
-        stage,
-        printed_rbac(
-            given=[ref(VERSION, parent["kind"], Ref.of(parent).name) | {"spec": parent["spec"] | {"resources": groups}}]
-        ),
-    )
-    grant = before[2]
-    eventually(lambda: is_replaced(Ref.of(grant).key, manager.controller.cache.roles))
-    manager.clock.forward(seconds=-3600)  # no grace ends from now on
-    stage.api.delete(grant).expect(200, 202)
-    stage.gone(grant)
 
 
 def test_a_named_namespace_may_be_created_later(stage):

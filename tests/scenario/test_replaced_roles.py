@@ -6,7 +6,7 @@ from apis.meta import Ref
 from tests.support.api import ref
 from tests.support.edits import BINDING
 from tests.support.printed_rbac import apply_printed, printed_rbac
-from tests.support.scenario.generated_roles import ends, folder, is_checked, quick_checks
+from tests.support.scenario.generated_roles import ends, folder, is_checked, prune_roles, quick_checks, remove
 from tests.support.stage import VERSION, config_map
 
 __all__ = ["quick_checks"]
@@ -24,10 +24,9 @@ def test_an_output_for_another_namespace_is_applied_long_before_the_parent(stage
     edited = ref(VERSION, parent["kind"], parent["metadata"]["name"]) | {"spec": parent["spec"] | {"resources": groups}}
     after = apply_printed(stage, printed_rbac("--scope=namespace", given=[edited])).objects
     old = [each for each in before if Ref.of(each) not in map(Ref.of, after)]
-    for each in old if tool == "git" else ():
-        stage.api.delete(each).expect(200, 202)
-    *main, prune, _ = old
-    ends(stage, manager, *main)
+    remove(stage, tool, old if tool == "git" else ())
+    prune, *_ = pruning = prune_roles(old)
+    ends(stage, manager, *(each for each in old if each not in pruning))
     for _ in range(3):
         manager.clock.forward(minutes=20)
         is_checked(manager, prune)

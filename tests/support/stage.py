@@ -10,7 +10,7 @@ from typing import Any
 from apis.intent import Identity
 from apis.kind import EVERY, parents
 from manager.render.helm.charts import Charts
-from policy.rbac import generated
+from policy.rbac.generated import is_generated
 from policy.settings import ControllerSettings
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, NotServed, Reply, eventually, ref
@@ -265,7 +265,7 @@ class Stage:
         for each in held:
             self._let_go(each)
         for each in self.made:
-            if generated.LABELS.items() <= (each["metadata"].get("labels") or {}).items():
+            if is_generated(each):
                 self._let_go(each)
         # Namespaces come first, because protected objects can be deleted in a terminating namespace.
         for manifest in sorted(self.made, key=lambda each: each["kind"] != "Namespace"):

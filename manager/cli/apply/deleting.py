@@ -22,9 +22,10 @@ from manager.client.apply.removal import (
 from manager.client.apply.roles import delete_roles
 from manager.client.apply.session import Session
 from manager.kube.resources import SERVICE_ACCOUNTS
-from policy.apply.grants import Objects, belongs_to, grants_of, is_generated
+from policy.apply.grants import Objects, belongs_to, grants_of
 from policy.apply.progress import State
 from policy.plan.messages.failures import counted, some
+from policy.rbac.generated import is_generated
 from policy.rbac.permissions import BINDINGS
 
 
@@ -117,6 +118,6 @@ async def _delete_roles(session: Session, parent: Parent, own: Objects, removal:
 async def _name_accounts(session: Session, deleted: Objects, removal: Removal) -> None:
     """A ServiceAccount stays, because Pods and other parents may use it."""
     for key in (holder for holder in grants_of(deleted).keys() - removal.accounts.keys() if holder.kind == SERVICE_ACCOUNTS.kind):
-        live = await session.cluster.get(SERVICE_ACCOUNTS, key.namespace, key.name, metadata=True)
+        live = await session.cluster.get(SERVICE_ACCOUNTS, key.namespace, key.name)
         if live is not None and is_generated(live):
             say(f"{key} stays: if nothing else uses it, run `kubectl delete serviceaccount {key.name} -n {key.namespace}`")

@@ -28,10 +28,11 @@ from manager.dryrun.overlay import is_encrypted
 from manager.dryrun.partial_change import GivenObjects
 from manager.kube.resources import SERVICE_ACCOUNTS
 from policy.apply.field_managers import kept_keys, removed_keys, replaces_created_keys
-from policy.apply.grants import Objects, belongs_to, gained, grants_of, interim_roles, is_elsewhere, is_generated
+from policy.apply.grants import Objects, belongs_to, gained, grants_of, interim_roles, is_elsewhere
 from policy.apply.offer import binder_orders
 from policy.apply.ordering import Order, in_order, predecessors
 from policy.plan.messages.failures import some
+from policy.rbac.generated import is_generated
 from policy.rbac.needs import RoleScope
 from policy.tenancy import terminating
 

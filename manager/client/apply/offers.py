@@ -9,8 +9,8 @@ from manager.client.apply.session import Session
 from manager.client.inspect.gathering import objects_of
 from manager.kube.resources import SERVICE_ACCOUNTS
 from policy.account import named_account
-from policy.apply.grants import is_generated
 from policy.apply.offer import BINDER, OFFER, TEMPLATE, account_key, binder_of, is_part_of
+from policy.rbac.generated import is_generated
 
 
 async def with_binders(session: Session, named: Sequence[Parent]) -> list[Parent]:

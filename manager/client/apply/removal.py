@@ -97,7 +97,7 @@ async def _deletable_roles(session: Session, named: Sequence[Parent], existing: 
         for key in await session.records(parent)
         for kind in ("Role", "RoleBinding")
     }
-    roles = await generated_roles(session, named, printed, labels="")  # a role whose label was removed still grants
+    roles = await generated_roles(session, named, printed, labels=[""])  # a role whose label was removed still grants
     for key in (key for key in roles.own if not is_elsewhere(key)):
         await check_verb(session.cluster, "delete", RBAC_RESOURCES[key.kind], key)
     for template in (each for each in named if each.kind.lower is None):

@@ -3,6 +3,7 @@
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import field, replace
+from itertools import product
 
 from apis.kind import Parent
 from apis.meta import RBAC, Key, Manifest
@@ -18,8 +19,8 @@ from manager.dryrun.object_names import key_of
 from manager.dryrun.user_reads import Unreadable
 from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import RBAC_RESOURCES
-from policy.apply.grants import Grants, Objects, belongs_to, gained, is_elsewhere, is_generated, is_recorded
-from policy.rbac.generated import ENDS_WITH_PARENT, SELECTOR
+from policy.apply.grants import Grants, Objects, belongs_to, gained, is_elsewhere, is_recorded
+from policy.rbac.generated import ENDS_WITH_PARENT, LABELS, is_generated
 from policy.rbac.needs import RoleScope
 from policy.rbac.permissions import BINDINGS, ROLES, annotated
 from policy.rbac.root_binding import has_list, listed_namespaces
@@ -68,9 +69,12 @@ def noting_failure(key: Key, warnings: list[str]) -> Iterator[None]:
 
 
 async def generated_roles(
-    session: Session, parents: Sequence[Parent], printed: Collection[Key], labels: str = SELECTOR
+    session: Session, parents: Sequence[Parent], printed: Collection[Key], labels: Collection[str] = tuple(LABELS)
 ) -> FoundRoles:
-    """The objects that are recorded or `printed`. A tenant gets those in their namespaces. Raises Unreadable."""
+    """The objects that are recorded or `printed`. A tenant gets those in their namespaces. Raises Unreadable.
+
+    Only objects with one of the `labels` are listed. "" stands for any object.
+    """
     reader = session.planner.reader
     searched: list[str] = []
     try:
@@ -99,12 +103,12 @@ async def generated_roles(
     return FoundRoles(own, sorted(named.keys() - own.keys()), sorted(searched))
 
 
-async def _listed(reader: ClusterReader, namespace: str, labels: str) -> dict[Key, Manifest]:
+async def _listed(reader: ClusterReader, namespace: str, labels: Collection[str]) -> dict[Key, Manifest]:
     found: dict[Key, Manifest] = {}
-    for _, kind in (*sorted(BINDINGS), *sorted(ROLES)):
+    for (_, kind), label in product((*sorted(BINDINGS), *sorted(ROLES)), labels):
         resource = RBAC_RESOURCES[kind]
         if resource.namespaced or not namespace:
-            found |= {key_of(resource, item): item for item in (await reader.list(resource, namespace, labels=labels)).items}
+            found |= {key_of(resource, item): item for item in (await reader.list(resource, namespace, labels=label)).items}
     return found
 
 

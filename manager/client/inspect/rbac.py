@@ -26,7 +26,7 @@ from policy.account import Accounts, account, account_field, exposure, named_acc
 from policy.accounts_namespace import taken_refusal
 from policy.plan.bind_roles import bind_roles
 from policy.plan.messages.failures import some
-from policy.rbac.generated import ANNOTATIONS, LABELS, TEMPLATES, role_name
+from policy.rbac.generated import ANNOTATIONS, KEEP_ANNOTATIONS, LABELS, TEMPLATES, is_generated, role_name
 from policy.rbac.needs import Outline, ResourceName, RoleScope, needs, read_kinds, source_kind, written_kinds
 from policy.rbac.outlines import of_parent, of_permit_template
 from policy.rbac.permissions import (
@@ -34,14 +34,12 @@ from policy.rbac.permissions import (
     ROLES,
     GroupKind,
     annotated,
-    by_namespace,
     rbac_object,
     roles_and_bindings,
-    rules,
     watch_role,
 )
 from policy.rbac.placeholders import UNKNOWN, is_fixed
-from policy.rbac.prune_roles import with_prune_roles
+from policy.rbac.prune_roles import is_prune_role, with_prune_roles
 from policy.rbac.root_binding import cluster_roles, with_root_binding
 from policy.tenancy import terminating
 
@@ -215,18 +213,16 @@ class _Builder:
     async def _add_roles(self, subject: Parent, name: str, outline: Outline, identity: Identity) -> None:
         found = needs(outline, await self._resources(subject, outline))
         watch = watch_role(f"{name}:watch", found.resources)
-        prunes = subject.kind not in TEMPLATES and name == role_name(subject)  # the targets are in its own inventory
-        releasing = found.releasing if subject.kind in TEMPLATES else set()
+        revoking = set() if subject.kind in TEMPLATES else found.revoking  # the controller may revoke a permit's access itself
         if subject.namespace:
             objects = list(roles_and_bindings(name, identity, found.permissions))
-            if prunes:
+            if subject.kind not in TEMPLATES:
                 is_complete = not outline.confined or subject.namespace in self.cache.tenancy.owner
-                objects = list(with_prune_roles(with_root_binding(objects, subject, identity, complete=is_complete), identity))
-            elif releasing:
-                objects = list(with_prune_roles(objects, identity, rules(by_namespace(releasing)[subject.namespace])))
-            objects += [watch] if watch else []
+                objects = with_root_binding(objects, subject, identity, complete=is_complete)
+            objects = [*with_prune_roles(objects, identity, found.releasing | revoking), *([watch] if watch else [])]
         else:
-            objects = cluster_roles(name, identity, found.permissions, watch, prunes=prunes, releasing=releasing)
+            # A prune role that stays for data must not keep the verb bind, so roles and bindings have their own.
+            objects = cluster_roles(name, identity, found.permissions, watch, found.releasing, revoking)
             self._warn_of_absent(
                 subject, {Ref.of(each).namespace for each in objects} - {"", identity.namespace}, outline, identity
             )
@@ -239,7 +235,9 @@ class _Builder:
 
     def _print(self, manifest: Manifest) -> None:
         metadata = manifest["metadata"] | {"labels": LABELS | manifest["metadata"].get("labels", {})}
-        self.output.objects[Ref.of(manifest).key] = annotated(manifest | {"metadata": metadata}, ANNOTATIONS)
+        key = Ref.of(manifest).key
+        annotations = KEEP_ANNOTATIONS if is_prune_role(key) else ANNOTATIONS
+        self.output.objects[key] = annotated(manifest | {"metadata": metadata}, annotations)
 
     def _warn_of_absent(self, subject: Parent, namespaces: set[str], outline: Outline, identity: Identity) -> None:
         """Warn about the RoleBindings whose namespaces are missing, or are being deleted."""
@@ -317,7 +315,7 @@ class _Builder:
         # An apply of a bare ServiceAccount would remove fields from one that another manifest defines.
         live = await self.planner.reader.get(SERVICE_ACCOUNTS, identity.namespace, identity.name, metadata=True)
         shipped = identity.name == "default" or identity == Identity(accounts.manager_namespace, _SHIPPED[family])
-        if not shipped and (live is None or _is_printed(live)):
+        if not shipped and (live is None or is_generated(live | {"kind": SERVICE_ACCOUNTS.kind})):
             self._print(rbac_object("ServiceAccount", identity.name, identity.namespace))
         return identity
 
@@ -353,7 +351,3 @@ class _Builder:
             for key in (key for key in keys if key not in self.output.objects):
                 command = f"kubectl delete {key.kind.lower()} {name}{f' -n {key.namespace}' if key.namespace else ''}"
                 self._note(subject, f"a {key.kind} of an earlier output is no longer needed: run `{command}`")
-
-
-def _is_printed(manifest: Manifest) -> bool:
-    return LABELS.items() <= (manifest["metadata"].get("labels") or {}).items()

@@ -362,8 +362,9 @@ async def release_generated_roles(cluster: ApiCluster) -> list[UninstallFailure]
     failures = []
     for resource in RBAC_RESOURCES.values():
         try:
-            for role in await _list(cluster, resource, generated.SELECTOR):
-                await unfinalize(cluster, resource, Ref.of(role).key, role["metadata"]["uid"], {generated.FINALIZER})
+            for role in await _list(cluster, resource, metadata=True):
+                if generated.FINALIZER in (role["metadata"].get("finalizers") or ()):
+                    await unfinalize(cluster, resource, Ref.of(role).key, role["metadata"]["uid"], {generated.FINALIZER})
         except Problem as problem:
             failures.append(UninstallFailure(f"the finalizer {generated.FINALIZER} on {resource.plural}", problem))
     return failures

@@ -85,7 +85,7 @@ class PlanContext:
     refresh: Refresh | None = None  # None if `tenancy` is not from a cache
     await_tenancy: Callable[[], Awaitable[None]] | None = None  # waits until that cache is current, or raises a Problem
     budget: SourceBudget = field(default_factory=SourceBudget)
-    keeps_roles: Callable[[Parent], bool] = lambda _parent: False  # its generated roles are deleted, and wait for it
+    keeps_roles: Callable[[Parent], bool] = lambda _parent: False  # it has the binding of a prune role
     deleted_roles: Callable[[Parent], Sequence[Key]] = lambda _parent: ()  # the prune roles that stay for its targets
     memory: PlanMemory | None = None  # for the parents that tenants write
     rbac_options: str = ""  # the options of a command that name its files and its cluster

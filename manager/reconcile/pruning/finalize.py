@@ -72,7 +72,7 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
 
     since = state.missing_accounts
     if since and ctx.scheduler.plan_context(state.parent).keeps_roles(state.parent):
-        # The bindings still work, so a target may go on waiting, as for a confirmation or another parent.
+        # The binding works without the ServiceAccount, so a target may go on waiting, as for a confirmation or another parent.
         by_accounts = {names: [each for each in records if each.reason in _DENIED] for names, records in by_accounts.items()}
         result.requeue_after(WHOLE, ctx.settings.account_grace)
     for accounts, records in by_accounts.items():

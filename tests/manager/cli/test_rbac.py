@@ -225,9 +225,18 @@ def test_a_cluster_role_never_gets_other_rules() -> None:
             assert rules.setdefault(Ref.of(each).key, each.get("rules")) == each.get("rules")
 
 
-def test_argo_cd_prunes_the_whole_output_with_the_parents() -> None:
+def test_the_tools_delete_the_whole_output_except_the_prune_roles() -> None:
     found = printed_rbac(given=[gtr({"targets": [MAP]}), tr({"targets": [MAP]})]).objects
-    assert {each["metadata"]["annotations"]["argocd.argoproj.io/sync-options"] for each in found} == {"PruneLast=true"}
+    kept = {
+        "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+        "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
+        "helm.sh/resource-policy": "keep",
+        "kustomize.toolkit.fluxcd.io/prune": "disabled",
+    }
+    assert len([each for each in found if ":prune-" in each["metadata"]["name"]]) == 4
+    for metadata in (each["metadata"] for each in found):
+        for_tools = {key: value for key, value in metadata["annotations"].items() if key in kept}
+        assert for_tools == (kept if ":prune-" in metadata["name"] else {"argocd.argoproj.io/sync-options": "PruneLast=true"})
 
 
 def test_a_tenant_gets_nothing_outside_its_namespaces_and_cannot_escalate() -> None:

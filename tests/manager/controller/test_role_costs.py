@@ -12,7 +12,7 @@ from manager.controller.cache import Cache
 from manager.controller.generated_roles import GeneratedRoleLoop
 from manager.controller.prune_roles import PruneRoleChecks
 from manager.kube.interfaces import Event
-from policy.rbac.generated import FINALIZER, parent_of_role
+from policy.rbac.generated import FINALIZER, LABELS, parent_of_role
 from policy.rbac.prune_roles import patch_permissions
 
 NAME = "copyhold:globaltenantresource:app"
@@ -21,7 +21,8 @@ FORGED = [f"{NAME}:prune-{number}" for number in range(100)]
 
 
 def added(namespace, name):
-    return Event("ADDED", {"metadata": {"namespace": namespace, "name": name, "uid": name, "finalizers": [FINALIZER]}})
+    metadata = {"namespace": namespace, "name": name, "uid": name, "labels": LABELS, "finalizers": [FINALIZER]}
+    return Event("ADDED", {"metadata": metadata})
 
 
 def flooded():

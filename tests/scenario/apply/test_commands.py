@@ -16,6 +16,7 @@ from tests.support.api import eventually, ref
 from tests.support.kubectl import Kubectl
 from tests.support.lagging_watches import LaggingWatches
 from tests.support.rbac import in_force
+from tests.support.scenario.generated_roles import are_guarded
 from tests.support.scenario.labelled_data import labelled, selecting
 from tests.support.stage import RBAC, VERSION, config_map
 from tests.support.user_plans import CLAIM, kubeconfig_of, viewer
@@ -44,7 +45,7 @@ def test_a_file_is_applied_edited_and_deleted_with_its_roles(stage, admin):
 
     admin.run("apply --yes", parent, *others)
     stage.read(config_map("a", None, space))
-    eventually(lambda: all(each["metadata"].get("finalizers") for each in generated(stage)))
+    are_guarded(stage, generated(stage))
     assert "Objects" not in admin.run("apply --yes", parent, *others)
     assert "already exists" not in admin.run("apply --yes --scope namespace", parent_of(stage, space, B))
     assert "kubectl delete" not in admin.result.output

@@ -15,8 +15,9 @@ from manager.kube.client import ApiCluster
 from tests.scenario.apply.user import generated, parent_of, permitted
 from tests.scenario.transfer.comparison import content, differences
 from tests.scenario.transfer.manifests import draw
-from tests.support.api import eventually, ref
+from tests.support.api import ref
 from tests.support.kubectl import Kubectl
+from tests.support.scenario.generated_roles import are_guarded
 from tests.support.seed import FIRST_SEED
 from tests.support.stage import config_map
 from tests.support.user_plans import CLAIM
@@ -114,7 +115,7 @@ class Claims:
         stage.manager()
         self.parent = self.parent_with(A)
         admin.run("apply --yes", self.parent, self.source("first"))
-        eventually(lambda: all(each["metadata"].get("finalizers") for each in generated(stage)))
+        are_guarded(stage, generated(stage))
 
     def parent_with(self, target):
         claim = yaml.safe_dump(CLAIM | {"metadata": {"name": "NAME"}}).replace("NAME", "'{{ name }}'")

@@ -3,7 +3,7 @@
 import pytest
 
 from apis.meta import Ref
-from policy.rbac.generated import FINALIZER
+from policy.rbac.generated import FINALIZER, KEEP_ANNOTATIONS
 from policy.rbac.prune_roles import is_prune_role
 from tests.support.api import eventually, ref
 from tests.support.printed_rbac import apply_printed, printed_rbac
@@ -21,8 +21,21 @@ def folder(stage, space, *words, sources=(), home="", **fields):
     parent = ref(VERSION, "GlobalTenantResource", stage.name("app")) | {"spec": spec}
     printed = apply_printed(stage, printed_rbac(*words, given=[parent, *sources])).objects
     stage.ready(parent := stage.create(parent))
-    eventually(lambda: all(FINALIZER in stage.read(each)["metadata"].get("finalizers", ()) for each in printed[:-1]))
+    are_guarded(stage, printed)
     return parent, printed
+
+
+def are_guarded(stage, printed):
+    """Wait until the prune roles have their finalizer."""
+    for each in prune_roles(printed):
+        stage.becomes(each, lambda live: FINALIZER in live["metadata"].get("finalizers", ()))
+
+
+def remove(stage, tool, objects):
+    """Delete these objects as kubectl does, or as a tool that obeys the annotations."""
+    for each in objects:
+        if tool == "kubectl" or not KEEP_ANNOTATIONS.items() <= each["metadata"].get("annotations", {}).items():
+            stage.api.delete(each).expect(200, 202)
 
 
 def ends(stage, manager, *objects):
@@ -37,8 +50,7 @@ def ends(stage, manager, *objects):
 
 @pytest.fixture(autouse=True)
 def quick_checks(monkeypatch):
-    for name in ("RECHECK_DELAY", "NEEDED_DELAY"):
-        monkeypatch.setattr(f"manager.controller.generated_roles.{name}", 0.1)
+    monkeypatch.setattr("manager.controller.generated_roles.NEEDED_DELAY", 0.1)
 
 
 def prune_roles(printed):
