@@ -3,7 +3,7 @@
 | A role or binding that | is deleted or released |
 | --- | --- |
 | the root binding does not list | after `GRACE`; a prune role also after the targets that need it |
-| has the annotation `ENDS_WITH_PARENT` | after its parent |
+| has the annotation `ENDS_WITH_PARENT`, or has lost its root binding | after its parent |
 | is deleted | at once; a prune role after the targets that need it |
 
 The first two rows also wait for the targets of a template's permits.
@@ -44,6 +44,7 @@ from policy.rbac.root_binding import (
     ROLE_LIST,
     ROLE_NAMESPACES,
     is_replaced,
+    is_stranded,
     main_binding,
     named_prune_role,
     naming_binding,
@@ -189,7 +190,8 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             self._served[key] = metadata["uid"]
             self._ended.pop(key, None)
             return False
-        if ENDS_WITH_PARENT not in metadata["annotations"]:
+        is_marked = ENDS_WITH_PARENT in metadata["annotations"]
+        if not is_marked and not is_stranded(key, self._cache.roles):
             return False
         end = self._ended.setdefault(key, self._now()) + RETURN_DELAY
         if self._served.get(key) != metadata["uid"]:
@@ -199,6 +201,8 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             return False
         if is_template(owner) and await self._checks.has_permits(owner):
             self.later(key, NEEDED_DELAY)
+            return False
+        if not is_marked and not is_stranded(key, await self._read_bindings(key)):
             return False
         return await read_owner(self._cluster, owner) is None
 
@@ -212,15 +216,16 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             self.later(key, min(left.total_seconds(), NEEDED_DELAY))
             return False
         self.later(key, NEEDED_DELAY)
-        if await self._stays(key, owner, metadata):
-            return False
+        return not await self._stays(key, owner, metadata) and is_replaced(key, await self._read_bindings(key))
 
+    async def _read_bindings(self, key: Key) -> dict[Key, Manifest]:
+        """The bindings that can list a role, from the API server. Their watch may lag."""
         bindings = {}
-        for each in {root_binding(key), main_binding(key)}:  # their watch may lag
+        for each in {root_binding(key), main_binding(key)}:
             found = await self._cluster.get(RBAC_RESOURCES[each.kind], each.namespace, each.name, metadata=True)
             if found is not None:
                 bindings[each] = found
-        return is_replaced(key, bindings)
+        return bindings
 
     def _outdated_since(self, key: Key, metadata: Manifest) -> datetime:
         if self._outdated.get(key, ("",))[0] != metadata["uid"]:

@@ -127,6 +127,11 @@ def is_replaced(key: Key, roles: Roles) -> bool:
     return is_prune_role(key) and named_prune_role(main_binding(key), roles) != key.name
 
 
+def is_stranded(key: Key, roles: Roles) -> bool:
+    """Whether a role with a digest has no root binding. `kubectl delete -f` leaves those of earlier outputs behind."""
+    return split_name(key.name)[1].startswith((GRANT, WATCH)) and not _exists(root_binding(key), roles)
+
+
 def is_edited_away(key: Key, roles: Roles) -> bool:
     """Whether a later output has replaced an object. A prune role also counts as replaced if its whole output is deleted."""
     return _exists(root_binding(key), roles) and is_replaced(key, roles)

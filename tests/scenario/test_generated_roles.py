@@ -61,6 +61,17 @@ def test_a_removed_folder_leaves_nothing(stage, scope, order, tool):
     ends(stage, manager, *printed)
 
 
+@pytest.mark.e2e
+def test_the_roles_of_an_earlier_output_end_if_kubectl_deletes_the_next_one_at_once(stage):
+    manager = stage.manager()
+    parent, before = folder(stage, stage.namespace("team"), targets=[config_map("a")])
+    groups = [parent["spec"]["resources"][0] | {"targets": [config_map("b")]}]
+    edited = ref(VERSION, parent["kind"], Ref.of(parent).name) | {"spec": parent["spec"] | {"resources": groups}}
+    after = apply_printed(stage, printed_rbac(given=[edited])).objects
+    remove(stage, "kubectl", [*after, parent])
+    ends(stage, manager, *before, *after)
+
+
 def test_only_the_prune_roles_outlive_their_removal(stage):
     manager = stage.manager()
     space = stage.namespace("team")
