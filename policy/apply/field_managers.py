@@ -11,6 +11,7 @@ from policy.ssa.payload import LAST_APPLIED, SERVER_SET, normalise
 from policy.ssa.reapply import last_applied, reapplied
 from policy.ssa.transfer import rendered
 from policy.ssa.writers import clients, without_marks
+from policy.tenancy import labels_of
 
 FIELD_MANAGER = "kubectl"
 """Users can then alternate between both commands. Only for this name does the server update kubectl's annotation."""
@@ -19,8 +20,9 @@ LAST_APPLIED_MANAGER = "kubectl-last-applied"
 """As in kubectl's own migration, another field manager keeps the annotation for a later client-side apply."""
 
 _CREATOR = "kubectl-create"
-_CLIENT_SIDE = "kubectl-client-side-apply"
+CLIENT_SIDE = "kubectl-client-side-apply"
 _ANNOTATION = frozenset({(*ANNOTATIONS, f"f:{LAST_APPLIED}")})
+_FLUX_LABELS = {"kustomize.toolkit.fluxcd.io/name", "helm.toolkit.fluxcd.io/name"}
 _TOOLS = {
     "kustomize-controller": "Flux",
     "helm-controller": "Flux",
@@ -36,7 +38,11 @@ def deploying_tool(live: Manifest) -> str:
         return "Argo CD"
     managers = [entry.get("manager", "") for entry in clients(live)]
     annotations = live["metadata"].get("annotations") or {}
-    if live.get("kind") == "Namespace" and not annotations.keys() & {"meta.helm.sh/release-name", "helm.sh/hook"}:
+    if labels_of(live).keys() & _FLUX_LABELS:
+        return "Flux"
+    if "meta.helm.sh/release-name" in annotations:  # other programs than helm, such as Terraform, have their own field manager
+        return "Helm"
+    if live.get("kind") == "Namespace" and "helm.sh/hook" not in annotations:
         # `--create-namespace` has created it. It is in no release, so Helm would undo nothing.
         managers = [name for name in managers if name not in ("helm", "helm-controller")]
     return next((_TOOLS[name] for name in managers if name in _TOOLS), "")
@@ -70,7 +76,7 @@ def _previous(live: Manifest, manifest: Manifest) -> Fields:
         return _data_of(live, _CREATOR)
     applied = fields_of(*filter(_is_own, entries_of(live)))
     if _is_secret(manifest):  # a client-side apply still owns the keys that have left its `stringData`
-        applied |= _data_of(live, _CLIENT_SIDE)
+        applied |= _data_of(live, CLIENT_SIDE)
     return applied.union(("f:data", f"f:{key}") for key in last_applied(live).get("stringData") or ())
 
 
@@ -95,7 +101,7 @@ def entries_before_apply(live: Manifest, manifest: Manifest) -> Entries | None:
         fields = fields_of(entry)
         if entry not in clients(live):
             moved = frozenset[Field]()
-        elif entry.get("manager") == _CLIENT_SIDE:
+        elif entry.get("manager") == CLIENT_SIDE:
             moved = fields
         else:
             moved = rendered(fields, live) - rendered(fields, result)
@@ -111,8 +117,24 @@ def last_applied_patch(applied: Manifest) -> Manifest | None:
     last = last_applied(applied)
     if "resourceVersion" not in last.get("metadata", ()):
         return None
-    text = orjson.dumps(as_applied(last), option=orjson.OPT_SORT_KEYS | orjson.OPT_APPEND_NEWLINE).decode()
-    return {"metadata": {"uid": applied["metadata"]["uid"], "annotations": {LAST_APPLIED: text}}}
+    return {"metadata": {"uid": applied["metadata"]["uid"], "annotations": _annotation_for(last)}}
+
+
+def client_side_patch(applied: Manifest, manifest: Manifest) -> Manifest:
+    """The patch after which an object looks as if a client-side `kubectl apply` had written the manifest.
+
+    Argo CD takes over only the fields of such an apply. It would share the others, so that a commit could not remove them.
+    """
+    own = [entry for entry in entries_of(applied) if _is_own(entry) or entry.get("manager") == LAST_APPLIED_MANAGER]
+    others = [entry for entry in entries_of(applied) if entry not in own]
+    client_side = {"manager": CLIENT_SIDE, "operation": "Update", "apiVersion": manifest["apiVersion"]}
+    entries = granted(others, client_side, as_tree(fields_of(*own) | _ANNOTATION))
+    version = applied["metadata"]["resourceVersion"]
+    return {"metadata": {"resourceVersion": version, "managedFields": entries, "annotations": _annotation_for(manifest)}}
+
+
+def _annotation_for(manifest: Manifest) -> dict[str, str]:
+    return {LAST_APPLIED: orjson.dumps(as_applied(manifest), option=orjson.OPT_SORT_KEYS | orjson.OPT_APPEND_NEWLINE).decode()}
 
 
 def removed_keys(live: Manifest, after: Manifest) -> list[str]:

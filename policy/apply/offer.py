@@ -82,6 +82,11 @@ def is_part_of(parent: Parent, template: str) -> bool:
     return parent.annotations.get(OFFER) == template
 
 
+def is_offer(manifest: Manifest) -> bool:
+    """Whether a manifest is the template of an offer."""
+    return manifest["kind"] == TEMPLATE.kind and OFFER in (manifest["metadata"].get("annotations") or {})
+
+
 def binder_orders(parents: Sequence[Parent]) -> set[Order]:
     """The reviewers are bound before their template is written, which would otherwise warn that they lack their role."""
     keys = {parent.ref.key for parent in parents}
@@ -92,17 +97,19 @@ def binder_orders(parents: Sequence[Parent]) -> set[Order]:
 
 
 def offer_template(offer: Offer) -> Parent:
-    """The template. Every user with `edit` has the requester role, so a condition limits it to the named requesters."""
+    """The template. Every user with `edit` has the requester role, so a condition limits it to the named requesters.
+
+    It states its switches also if they are false. A tool that applies it then overwrites the value of another field manager.
+    """
     approvals: Manifest = {
+        "auto": not offer.requesters,
         "requireReason": True,
         "conditions": [_is_among(offer.eligible)],
         "conditionMessages": [cut(f"only these may request it: {', '.join(map(str, offer.eligible))}", _LONGEST_MESSAGE)],
     }
     if offer.approvers:
         approvals["approvers"] = [_approver(each) for each in sorted(set(offer.approvers))]
-    if not offer.requesters:
-        approvals["auto"] = True
-    elif offer.automatic:
+    if offer.requesters and offer.automatic:
         approvals["autoIf"] = _is_among(offer.automatic)
     by_name = Selector((Requirement(NAME_LABEL, "In", tuple(sorted(set(offer.namespaces)))),))
     holder = Subject(SubjectKind.USER, "{{ request.username }}")
@@ -112,7 +119,7 @@ def offer_template(offer: Offer) -> Parent:
         "namespaceSelectors": [label_selector(offer.selector or by_name)],
         "maxDuration": offer.max_duration,
         "keepFor": offer.keep_for,
-        **({"failSafe": True} if offer.fail_safe else {}),
+        "failSafe": offer.fail_safe,
         "approvals": approvals,
         "resources": [{"targets": [_binding("permit-{{ request.name }}", offer.role, [holder])]}],
     }
@@ -173,6 +180,7 @@ def repeated(offer: Offer, template: Parent | None, binder: Parent | None, *, re
     earlier = _named_namespaces(template) if offer.namespaces else ()
     same = offer_template(replace(offer, namespaces=earlier or offer.namespaces))
     wanted, stored = (TEMPLATE.parse(each.object).spec.model_dump(by_alias=True) for each in (same, template))
+    stored["failSafe"] = bool(stored["failSafe"])  # release 0.6.0 omitted a false value
     if different := [f"spec.{name}" for name in wanted if wanted[name] != stored[name]]:
         remedy = "add --name to keep both, or add --replace, which withdraws it from the namespaces and people that you leave out"
         raise Invalid(Reason.INVALID, f"{template} exists with other options ({', '.join(different)}): {remedy}")

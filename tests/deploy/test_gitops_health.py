@@ -100,7 +100,10 @@ def test_the_applications_apply_and_compare_on_the_server() -> None:
     """With only the first option, Argo CD counts the defaults inside a list as a difference."""
     for application in documents("argocd/applications.yaml"):
         assert "ServerSideApply=true" in application["spec"]["syncPolicy"]["syncOptions"]
-        assert application["metadata"]["annotations"]["argocd.argoproj.io/compare-options"] == "ServerSideDiff=true"
+        assert (
+            application["metadata"]["annotations"]["argocd.argoproj.io/compare-options"]
+            == "ServerSideDiff=true,IncludeMutationWebhook=true"
+        )
 
 
 def test_a_sync_of_argo_cd_waits_for_no_rollout() -> None:

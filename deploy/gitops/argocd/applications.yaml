@@ -5,7 +5,7 @@ metadata:
   name: copyhold
   namespace: argocd
   annotations:
-    argocd.argoproj.io/compare-options: ServerSideDiff=true
+    argocd.argoproj.io/compare-options: ServerSideDiff=true,IncludeMutationWebhook=true
 spec:
   project: default
   source:
@@ -33,8 +33,9 @@ metadata:
   name: tenants
   namespace: argocd
   annotations:
-    # Without this option, the defaults in spec.resources keep every parent OutOfSync.
-    argocd.argoproj.io/compare-options: ServerSideDiff=true
+    # Without the first option, the defaults in spec.resources keep every parent OutOfSync.
+    # Without the second, a commit that only removes a field with a default, such as auto, is never applied.
+    argocd.argoproj.io/compare-options: ServerSideDiff=true,IncludeMutationWebhook=true
 spec:
   project: default
   source:

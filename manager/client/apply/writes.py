@@ -13,7 +13,16 @@ from apis.values import value_class
 from manager.kube.finalizers import set_finalizers
 from manager.kube.interfaces import Cluster, Resource
 from manager.kube.resources import RBAC_RESOURCES
-from policy.apply.field_managers import FIELD_MANAGER, LAST_APPLIED_MANAGER, as_applied, entries_before_apply, last_applied_patch
+from policy.apply.field_managers import (
+    CLIENT_SIDE,
+    FIELD_MANAGER,
+    LAST_APPLIED_MANAGER,
+    as_applied,
+    client_side_patch,
+    entries_before_apply,
+    last_applied_patch,
+)
+from policy.apply.offer import is_offer
 from policy.apply.planned_state import check_as_planned
 from policy.rbac.generated import FINALIZER
 from policy.rbac.permissions import BINDINGS
@@ -71,7 +80,14 @@ async def apply(cluster: Cluster, write: Write, *, is_bound: bool = True) -> Man
         # The resourceVersion alone would let the apply create an object that was deleted meanwhile.
         return await send(cluster, write, version=live["metadata"]["resourceVersion"], uid=live["metadata"]["uid"])
 
+    async def as_client_side() -> Manifest:
+        live = await cluster.get(write.resource, key.namespace, key.name) or applied
+        patch = client_side_patch(live, write.manifest)
+        return await cluster.merge_patch(write.resource, key.namespace, key.name, patch, manager=CLIENT_SIDE)
+
     applied = await retried(attempt)
+    if is_offer(write.manifest):  # its export may move to Git, where the removal of `auto` or `autoIf` must count
+        return await retried(as_client_side)
     if patch := last_applied_patch(applied):
         return await cluster.merge_patch(write.resource, key.namespace, key.name, patch, manager=LAST_APPLIED_MANAGER)
     return applied
