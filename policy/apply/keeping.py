@@ -7,7 +7,7 @@ from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from policy.apply.field_managers import deploying_tool
 from policy.apply.offer import OFFER
-from policy.plan.deletion import lacks_finalizer, orphans_all
+from policy.plan.deletion import lacks_finalizer
 
 
 def check_keepable(parent: Parent, *, force: bool) -> None:
@@ -16,10 +16,7 @@ def check_keepable(parent: Parent, *, force: bool) -> None:
         fault = "--keep is only for a TenantResource or GlobalTenantResource that is no part of an offer"
         raise Invalid(Reason.INVALID, f"{parent}: {fault}: omit the flag, and check in the plan what is deleted")
     if parent.deleting:
-        if orphans_all(parent) or keeping_spec(parent).get("resources") == parent.object["spec"].get("resources"):
-            return  # as after an earlier run
-        remedy = "to keep the remaining ones, set policy.deletion: Orphan in each of its groups now"
-        raise Blocked(Reason.TERMINATING, f"{parent} is already being deleted with its targets: {remedy}")
+        return
     if lacks_finalizer(parent):
         fault = f"{parent} has lost its finalizer, so its targets would stay locked"
         raise Blocked(Reason.WAITING, f"{fault}: run this command again when the controller has restored it")

@@ -13,6 +13,7 @@ from manager.kube.resources import RBAC_RESOURCES
 from policy.apply.field_managers import deploying_tool
 from policy.apply.grants import Objects, is_elsewhere, role_of
 from policy.rbac.permissions import BINDINGS, Permission, permissions_of
+from policy.rbac.prune_roles import is_prune_role
 
 
 def check_tools(objects: Objects) -> None:
@@ -24,8 +25,11 @@ def check_tools(objects: Objects) -> None:
 
 
 def check_role_tools(roles: Objects) -> None:
-    """Like `check_tools`, for generated objects. A team can give those in its namespaces any field manager."""
-    check_tools({key: live for key, live in roles.items() if not is_elsewhere(key)})
+    """Like `check_tools`, for generated objects. A team can give those in its namespaces any field manager.
+
+    A prune role keeps the metadata of its tool after it has left that tool's source.
+    """
+    check_tools({key: live for key, live in roles.items() if not is_elsewhere(key) and not is_prune_role(key)})
 
 
 async def may_write(cluster: Cluster, write: Write) -> bool:

@@ -59,7 +59,8 @@ async def plan_removal(session: Session, named: Sequence[Parent], *, skip_rbac: 
     if not force:
         check_tools(deleted)
         check_role_tools(roles.own)
-    specs = {parent.ref.key: keeping_spec(parent) for parent in parents if keeps and not parent.deleting}
+    specs = {parent.ref.key: keeping_spec(parent) for parent in parents if keeps}
+    deleted |= {parent.ref.key: parent.object for parent in parents if keeps}
     planner = session.planner_for(named)
     planner = replace(
         planner,
@@ -146,6 +147,9 @@ async def orphan_parent(session: Session, parent: Parent) -> None:
             raise Blocked(Reason.STALE, f"{parent} has been deleted since the plan was made: check whether its targets exist")
         live = Parent(parent.kind, found)
         check_keepable(live, force=True)
+        if live.deleting and not parent.deleting and keeping_spec(live) != found["spec"]:
+            fault = f"another client has deleted {parent} with its targets since the plan was made"
+            raise Blocked(Reason.TERMINATING, f"{fault}: to keep the remaining ones, run this command again")
         if not live.deleting:
             check_as_planned(parent.ref.key, planned.object, found)
         return live
@@ -161,8 +165,10 @@ async def orphan_parent(session: Session, parent: Parent) -> None:
             resource, parent.namespace, parent.name, uid=parent.uid, resource_version=version, orphan=True
         )
 
-    if not parent.deleting:
-        prepared = await retried(prepare)
+    if parent.deleting and keeping_spec(parent) == parent.object["spec"]:
+        return  # as after an earlier run
+    prepared = await retried(prepare)
+    if not prepared.deleting:
         await retried(delete)
 
 
