@@ -53,6 +53,7 @@ class PublishedSettings(Model):
     leases: bool = True
     platform: Preset = NO_PRESET
     permit_keep_for: str = ""
+    leave_unconfirmed_data: bool = False
 
 
 AFFECTED_KINDS: Mapping[str, Sequence[Kind]] = {
@@ -62,6 +63,7 @@ AFFECTED_KINDS: Mapping[str, Sequence[Kind]] = {
     "template_v2_account": parents(frozenset({Family.V2})),
     "tenants": (GLOBAL, LOCAL, *parents(EVERY)),
     "confirm_data_deletion": (GLOBAL, LOCAL),
+    "leave_unconfirmed_data": (GLOBAL, LOCAL),
     "max_tenant_targets": (LOCAL,),
     "max_template_steps": (GLOBAL, LOCAL, *parents(EVERY)),
     "allow_chart_digest_mismatch": parents(EVERY - NATIVE),

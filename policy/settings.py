@@ -30,6 +30,7 @@ class ControllerSettings:
     account_grace: float = ACCOUNT_GRACE  # seconds that a deleted parent waits for a missing ServiceAccount
     tenants: TenantSource = TenantSource.COPYHOLD
     confirm_data_deletion: bool = False
+    leave_unconfirmed_data: bool = False
     max_tenant_targets: int = MAX_TENANT_TARGETS
     memory_limit: int | None = None  # the container's, in bytes
     platform: Preset = NO_PRESET

@@ -132,6 +132,10 @@ serviceAccountGracePeriod: 60
 # confirmation. The field policy.confirmDeletion does the same for one group.
 confirmDataDeletion: false
 
+# If true, a deleted TenantResource or GlobalTenantResource waits for no confirmation. It leaves those targets behind, unlocked.
+# A parent of the same name takes them back, and `copyhold confirm` deletes them.
+leaveUnconfirmedData: false
+
 # The number of targets that the TenantResources of one Tenant may have. Further ones are not created, and none is deleted.
 maxTenantTargets: 50000
 

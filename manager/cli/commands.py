@@ -22,6 +22,7 @@ from manager.cli.common import (
     default_account_option,
     failing_plainly,
     in_loop,
+    leave_data_option,
     namespace_option,
     say_warning,
     timeout_option,
@@ -170,6 +171,7 @@ def crds(groups: tuple[str, ...], selectable_fields: bool = False) -> int:
 @default_account_option
 @namespace_option
 @confirm_data_option
+@leave_data_option
 @failing_plainly
 @with_settings()
 def up(**given: Any) -> int:

@@ -19,6 +19,7 @@ from manager.cli.common import (
     confirm_data_option,
     failing_plainly,
     in_loop,
+    leave_data_option,
     put,
     say,
 )
@@ -40,6 +41,7 @@ class Planned(NamedTuple):
 @files_namespace_option
 @validate_option
 @confirm_data_option
+@leave_data_option
 @click.option(
     "--delete",
     "deleted",

@@ -17,6 +17,7 @@ from manager.cli.common import plain
 from manager.cli.watching import first_version
 from manager.kube.client import ApiCluster
 from policy.kube.conditions import ready_of
+from policy.removal.left_data import named_parent
 from policy.rollout.messages import stage_name, user_step
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.steering import is_current
@@ -28,15 +29,21 @@ STYLES = {None: "", 0: "green", 1: "red"}
 KINDS = (globaltenantresource.KIND, tenantresource.KIND)
 
 
-async def find_parent(cluster: ApiCluster, text: str, namespace: str) -> Parent:
-    """The parent that `[KIND/]NAME` and `-n`, or `KIND/NAMESPACE/NAME`, name. Raises Gone."""
+def parent_named(cluster: ApiCluster, text: str, namespace: str) -> Parent:
+    """The name of the parent in `[KIND/]NAME` and `-n`, or in `KIND/NAMESPACE/NAME`."""
     rest, _, name = text.rpartition("/")
     word, _, stated = rest.partition("/")
     namespace = stated or namespace
     kind = next((candidate for candidate in KINDS if candidate.is_called(word or ("tr" if namespace else "gtr"))), None)
     if kind is None or not name:
         raise click.UsageError(f"{text!r} names no GlobalTenantResource or TenantResource: write NAME, gtr/NAME or tr/NAME")
-    namespace = (namespace or cluster.client.endpoint.namespace or "default") if kind.namespaced else ""
+    return named_parent(kind, (namespace or cluster.client.endpoint.namespace or "default") if kind.namespaced else "", name)
+
+
+async def find_parent(cluster: ApiCluster, text: str, namespace: str) -> Parent:
+    """The parent that `parent_named` names. Raises Gone."""
+    named = parent_named(cluster, text, namespace)
+    kind, namespace, name = named.kind, named.namespace, named.name
     found = await cluster.get(await cluster.resource(kind.api_version, kind.kind), namespace, name)
     if found is None:
         other = "the namespace" if namespace else "add -n NAMESPACE for a TenantResource"

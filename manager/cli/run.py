@@ -22,6 +22,7 @@ from manager.cli.common import (
     in_loop,
     in_pod,
     kubeconfig_option,
+    leave_data_option,
     namespace_option,
     tenant_targets_option,
 )
@@ -120,6 +121,7 @@ def _address() -> str:
 @allowed_accounts_option
 @namespace_option
 @confirm_data_option
+@leave_data_option
 @click.option(
     "--listen",
     "--health-probe-bind-address",

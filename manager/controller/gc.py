@@ -14,6 +14,7 @@ from manager.reconcile.planning.index import TargetIndex
 from manager.reconcile.storage.inventory import sweep as sweep_shards
 from policy.account import account_of
 from policy.plan.ownership.restore import was_restored
+from policy.ssa.origin import left_origin, origins
 from policy.ssa.orphaning import orphan_patch
 from policy.ssa.ownership import applied_by, may_exist
 from policy.ssa.permit_marks import permit_marks
@@ -23,7 +24,8 @@ MAX_DEAD_PARENTS = 100
 
 
 async def sweep(cluster: Cluster, index: TargetIndex, living: Collection[str]) -> int:
-    """Clean up after deleted parents, and return the number of changed objects. A restored target is left for its next parent.
+    """Clean up after deleted parents, and return the number of changed objects. A restored target and
+    unconfirmed data stay for their next parent.
 
     A parent that is not in `living` may just be new, so all parents are listed again before one counts as deleted.
     """
@@ -78,7 +80,7 @@ async def release(cluster: Cluster, resource: Resource, key: Key, exists: Callab
     done = False
     for _ in range(MAX_DEAD_PARENTS):
         found = await cluster.get(resource, key.namespace, key.name, metadata=True)
-        if found is None or was_restored(found):
+        if found is None or was_restored(found) or left_origin(key, origins(found["metadata"])):
             return done
         if not all(exists(permit.uid) for permit in permit_marks(key, found["metadata"])):
             return done  # without its labels, the target of a deleted permit would never be revoked

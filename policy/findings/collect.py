@@ -15,15 +15,22 @@ KINDS = tuple(kind for kind in kinds(EVERY) if kind.status)
 """The kinds that can have findings: parents, permits, templates and Tenants."""
 
 
-def findings(subjects: Iterable[Parent], now: datetime, namespace: str = "", coverages: Iterable[Coverage] = ()) -> list[Finding]:
+def findings(
+    subjects: Iterable[Parent],
+    now: datetime,
+    namespace: str = "",
+    coverages: Iterable[Coverage] = (),
+    others: Iterable[Finding] = (),
+) -> list[Finding]:
     """The findings that may affect a namespace, or all. The most urgent come first, and among them the oldest.
 
     A finding knows only the namespaces that have targets. The `coverages` add the parents that have yet to serve this one.
+    The `others` are sorted in.
     """
     held_back = {each.parent.uid for each in coverages if each.service is Service.HELD_BACK}
     every = (finding for subject in subjects for finding in _check(subject, now))
     found = (finding for finding in every if finding.concerns(namespace) or _holds_back(finding, held_back))
-    return sorted(found, key=lambda finding: (finding.urgency, finding.since or now, str(finding.subject)))
+    return sorted((*found, *others), key=lambda finding: (finding.urgency, finding.since or now, str(finding.subject)))
 
 
 def _holds_back(finding: Finding, parents: set[str]) -> bool:

@@ -1,6 +1,6 @@
 """Lists exactly the removals that a value of the annotation `copyhold.dev/confirm-prune` would confirm."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from apis.intent import Deletion
 from apis.kind import Parent
@@ -8,16 +8,18 @@ from apis.meta import CONFIRM_PRUNE, Key
 from apis.reasons import Reason
 from apis.record import Record
 from apis.values import value_class
-from policy.kube.contents import Stake, has_data, stake_of
+from policy.kube.contents import Stake, has_data, has_values, is_stateless, stake_of
 from policy.record_index import RecordIndex
 from policy.removal.confirmations import waiting_digest
 from policy.removal.containers import is_container
+from policy.removal.left_data import LeftObject, left_digest
 
 _CAUSES = {
     Reason.PRUNE_BLOCKED: "These removals exceed the delete budget.",
     Reason.CONFIRMATION_PENDING: "These deletions need a confirmation.",
     Reason.RECREATE_BLOCKED: "These targets must be deleted and created again.",
     Reason.REPLACEMENT_PENDING: "The replacements of these targets are not Ready. Confirm only if the old ones are in the way.",
+    Reason.TARGETS_LEFT_BEHIND: "The deletion of the parent has left these targets behind.",
 }
 
 
@@ -57,8 +59,15 @@ def open_confirmations(parent: Parent, records: RecordIndex) -> list[Confirmatio
     return [confirmation for confirmation in found if confirmation.digest != parent.annotations.get(CONFIRM_PRUNE)]
 
 
+def left_confirmation(objects: Sequence[LeftObject]) -> Confirmation:
+    """The deletion of the data that a deleted parent has left behind. The user's own request deletes it."""
+    keys = (each.key for each in objects)
+    removals = (Removal(key, "delete", _loss_of(key) if has_values(key) or not is_stateless(key) else "") for key in keys)
+    return Confirmation(Reason.TARGETS_LEFT_BEHIND, left_digest(objects), tuple(removals))
+
+
 def _waiting(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str, list[Record]]]:
-    for reason in _CAUSES:
+    for reason in (each for each in _CAUSES if each != Reason.TARGETS_LEFT_BEHIND):
         waiting = list(records.with_reason(reason))
         if reason == Reason.PRUNE_BLOCKED:  # the delete budget stores its digest in each record
             for digest in sorted({str(record.seen) for record in waiting}):
@@ -84,4 +93,8 @@ def _verb(record: Record) -> str:
 def _loss(record: Record) -> str:
     if _verb(record) in ("orphan", "release") or not has_data(record):
         return ""
-    return "with all objects in it" if is_container(record.key) else "with its data"
+    return _loss_of(record.key)
+
+
+def _loss_of(key: Key) -> str:
+    return "with all objects in it" if is_container(key) else "with its data"

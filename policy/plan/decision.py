@@ -174,6 +174,7 @@ class Decision:
     metadata_only: bool = False  # the content stays, but Copyhold's labels and annotations must be updated
     former: str = ""  # the UID of the parent whose managedFields entry must be rebuilt first: this one, or its predecessor
     labels_orphan: bool = False  # the object gets a label that protects it from another parent, and keeps its container
+    keeps_origin: bool = False  # the orphan stays marked with its parent's name, because its deletion is only unconfirmed
     former_owners: frozenset[str] = frozenset()  # the UIDs of the owner references that an orphan loses
     has_inherited: bool = False  # fields have just passed to the parent, and their previous owner may claim them again
     skips_wave: bool = False  # its item has left, or may have withdrawn access

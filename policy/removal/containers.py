@@ -12,6 +12,7 @@ from apis.record import Record
 from policy.kube.contents import CRD, STORAGE_KINDS, has_data, has_values, is_stateless
 from policy.plan.decision import PRUNES, Decision, Verb
 from policy.plan.deletion import orphans_all
+from policy.ssa.origin import left_origin
 from policy.ssa.ownership import is_library, observe
 from policy.tenancy import labels_of
 
@@ -24,7 +25,7 @@ class Stay(Enum):
     """Why an object must stay."""
 
     ORPHAN = auto()  # Copyhold never deletes it
-    RENDERED = auto()  # a parent still wants it, so only a user can decide
+    RENDERED = auto()  # a parent still wants it, or has left it behind, so only a user can decide
     WAITING = auto()  # its own removal has not happened yet
 
 
@@ -60,6 +61,8 @@ def own_stay(record: Record, decision: Decision | None, leaving: Container[Key])
     """Why a target of the container's own parent stays. `decision` is executed before the deletion of the container."""
     if not _exists(record) or (decision is not None and decision.reason in _DELETED):
         return None
+    if decision is not None and decision.keeps_origin:
+        return Stay.RENDERED
     verb = decision.verb if decision else None
     adopted_data = has_data(record) and not (record.created or record.pending)
     if adopted_data or verb == Verb.ORPHAN or record.policy.deletion is Deletion.ORPHAN:
@@ -97,6 +100,8 @@ def unrecorded_stay(key: Key, found: Manifest, container: Key, known: Container[
         return None
     if MANAGED not in labels:
         return Stay.ORPHAN if ORPHANED in labels else None
+    if left_origin(key, live.origins):
+        return Stay.RENDERED
 
     unknown = [hold for hold in live.holdings if hold.parent not in known]
     if any(hold.orphans for hold in unknown):

@@ -16,7 +16,7 @@ from policy.plan.ownership.takeovers import has_older_values, was_taken
 from policy.removal.confirmations import is_confirmed
 from policy.removal.containers import Content, Stay, is_container
 from policy.removal.evidence import Evidence
-from policy.removal.orphans import wait_or_orphan
+from policy.removal.orphans import await_user, wait_or_orphan
 
 
 def await_confirmation(removal: Decision, record: Record, evidence: Evidence) -> Decision:
@@ -24,7 +24,7 @@ def await_confirmation(removal: Decision, record: Record, evidence: Evidence) ->
     if removal.verb != Verb.REMOVE or is_container(record.key):
         return removal
     why = _why_unconfirmed(removal.item, record, evidence)
-    return wait_or_orphan(removal, evidence, Reason.CONFIRMATION_PENDING, why) if why else removal
+    return await_user(removal, evidence, Reason.CONFIRMATION_PENDING, why) if why else removal
 
 
 def await_contents(removal: Decision, record: Record, evidence: Evidence) -> Decision:
@@ -41,7 +41,7 @@ def await_contents(removal: Decision, record: Record, evidence: Evidence) -> Dec
     if rendered and not is_confirmed(record, Reason.CONFIRMATION_PENDING):
         why = f"its deletion would also delete {rendered}: first remove its contents from their parents"
     if why:
-        return wait_or_orphan(removal, evidence, Reason.CONFIRMATION_PENDING, why)
+        return await_user(removal, evidence, Reason.CONFIRMATION_PENDING, why)
     if waiting := _names(contents, Stay.WAITING):
         return wait_or_orphan(removal, evidence, Reason.CONTENTS_PENDING, f"it is kept while it contains {waiting}")
     return removal

@@ -87,6 +87,11 @@ class Evidence:
         """The parent of the removals."""
         return self.inventory.parent
 
+    @property
+    def leaves_data(self) -> bool:
+        """Whether the parent is deleted, and must not wait for a user."""
+        return self.parent.deleting and self.settings.controller.leave_unconfirmed_data and self.parent.traits.has_groups
+
     @cached_property
     def unfinished(self) -> Mapping[str, Sequence[tuple[Record, PendingChange]]]:
         """The new and changed targets that are not Ready, by unit."""

@@ -11,7 +11,7 @@ from policy.plan.changes import with_change, withdrawal
 from policy.plan.decide import Decision, Verb, decide
 from policy.removal.confirmations import is_confirmed
 from policy.removal.evidence import Claim, Evidence
-from policy.removal.orphans import left_behind, without_waiting
+from policy.removal.orphans import left_behind, unconfirmed, without_waiting
 
 SHORT_WAIT = 30.0
 LONG_WAIT = 300.0
@@ -55,7 +55,7 @@ def _leave_to_user(removal: Decision, record: Record, evidence: Evidence, claim:
         return left_behind(removal, why)
     if is_confirmed(record, Reason.CONFIRMATION_PENDING):
         return removal
-    return removal.postponed(Reason.CONFIRMATION_PENDING, why)
+    return unconfirmed(removal, evidence) if evidence.leaves_data else removal.postponed(Reason.CONFIRMATION_PENDING, why)
 
 
 def _offer(removal: Decision, record: Record, evidence: Evidence, change: PendingChange, awaited: list[Claim]) -> Decision:

@@ -9,6 +9,7 @@ from policy.plan.changes import with_record
 from policy.plan.decision import Decision, Verb
 from policy.plan.deletion import orphans_all
 from policy.plan.ownership.precedence import unless_outlasting
+from policy.removal.confirmations import confirm_command
 from policy.removal.evidence import Evidence
 
 
@@ -22,7 +23,7 @@ def await_match(removal: Decision, record: Record, evidence: Evidence) -> Decisi
     why = evidence.inventory.unmatched.get(record.key)
     if why is None or removal.verb == Verb.ORPHAN:
         return removal
-    return wait_or_orphan(removal, evidence, Reason.ORPHAN_UNMATCHED, why)
+    return await_user(removal, evidence, Reason.ORPHAN_UNMATCHED, why)
 
 
 def yield_to_platform(removal: Decision, _record: Record, _evidence: Evidence) -> Decision:
@@ -32,7 +33,7 @@ def yield_to_platform(removal: Decision, _record: Record, _evidence: Evidence) -
 
 def label(removal: Decision, record: Record, evidence: Evidence) -> Decision:
     """An object that stays gets a label if a parent could delete it later, because no record will protect it then."""
-    if removal.verb == Verb.REMOVE:
+    if removal.verb == Verb.REMOVE or removal.keeps_origin:
         return removal
     is_shared_data = has_data(record) and any(hold.mark == "created" for hold in removal.item.managed_by)
     if removal.verb == Verb.ORPHAN:
@@ -40,6 +41,22 @@ def label(removal: Decision, record: Record, evidence: Evidence) -> Decision:
     else:
         needs_label = is_shared_data and bool(evidence.settings.why_needs_confirmation(record))
     return replace(removal, labels_orphan=True) if needs_label else removal
+
+
+def await_user(removal: Decision, evidence: Evidence, reason: Reason, message: str) -> Decision:
+    """A wait that only a user can end, unless the parent leaves its data behind."""
+    return unconfirmed(removal, evidence) if evidence.leaves_data else wait_or_orphan(removal, evidence, reason, message)
+
+
+def unconfirmed(removal: Decision, evidence: Evidence) -> Decision:
+    """What replaces the wait of a deleted parent for a user: access ends, and any other object stays for the next parent."""
+    if grants_access(removal.key):
+        return removal
+    if removal.verb != Verb.REMOVE:
+        return left_behind(removal, "its deletion policy is not certain")
+    remedy = f"a parent of this name takes it back; to delete it, run `{confirm_command(evidence.parent)}`"
+    message = f"it stays, unlocked, because its deletion is not confirmed: {remedy}"
+    return replace(removal, verb=Verb.ORPHAN, reason=Reason.TARGETS_LEFT_BEHIND, message=message, keeps_origin=True)
 
 
 def wait_or_orphan(removal: Decision, evidence: Evidence, reason: Reason, message: str) -> Decision:

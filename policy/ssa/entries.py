@@ -9,11 +9,11 @@ from typing import Any
 
 import orjson
 
-from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, PROTECTED, Manifest
+from apis.meta import ACCOUNT_PREFIX, PARENT_PREFIX, Manifest
 from policy.kube import velero
 from policy.kube.timestamps import parse_time
 from policy.ssa.ownership import MANAGER_PREFIX, Live, entry_of, field_manager, pointer
-from policy.ssa.payload import is_mark
+from policy.ssa.payload import LABEL_MARKS, is_mark
 
 Entries = list[Manifest]
 Keys = Sequence[str]
@@ -152,7 +152,7 @@ def reclaimed(found: Manifest, holder: str, former: str, manifest: Manifest, *, 
         ("f:metadata", f"f:{place}", f"f:{key}")
         for place in ("labels", "annotations")
         for key in metadata.get(place) or {}
-        if key in (MANAGED, PROTECTED) or (is_mark(key) and key.endswith(f"/{former}"))
+        if key in LABEL_MARKS or (is_mark(key) and key.endswith(f"/{former}"))
     ]
     kept: Entries = []
     inherited: Manifest = {}
@@ -162,8 +162,10 @@ def reclaimed(found: Manifest, holder: str, former: str, manifest: Manifest, *, 
             inherited = union(inherited, entry["fieldsV1"])
         elif _is_restore_entry(entry, former) or (created and entry.get("manager") in (UNKNOWN, velero.FIELD_MANAGER)):
             unknown = union(unknown, reduce(_without, keys, minus(entry["fieldsV1"], manifest, created=created)))
-        else:
+        elif entry.get("manager") != PATCHER:
             kept.append(entry)
+        elif others := reduce(_without, keys, entry["fieldsV1"]):  # a patch has marked the object as left behind
+            kept.append(entry | {"fieldsV1": others})
     kept = granted(kept, keeper(version), unknown)
     unowned = field_set(path for path in keys if all(below(entry, path) is None for entry in kept))
     return granted(kept, own_entry(holder, version), union(inherited, unowned))

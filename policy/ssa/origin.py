@@ -5,11 +5,14 @@
 The value names the object itself, so that a copy on another object means nothing. On an object with the label
 `copyhold.dev/managed`, admission lets only the controller and an administrator set it (`manager/admission/origin.py`).
 
+A deleted parent that leaves unconfirmed data behind writes `LeftBehind` in place of its `policy.protection`. The next parent of
+that name takes the object over like a restored one.
+
 A permit never takes over a restored target. Its origin tells the controller how to revoke the target without the permit, and has
 the word `orphan` in place of `created` or `adopted` for `deletion: Orphan`.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from apis.meta import (
     ACCOUNT_PREFIX,
@@ -29,6 +32,8 @@ PERMIT_MANAGER = f"{GROUP}/resourcepermit/"
 LOCAL_TITLE = "TenantResource/"
 """The prefix of the titles that only local parents have."""
 
+LEFT = "LeftBehind"
+
 
 @value_class
 class Origin:
@@ -41,6 +46,7 @@ class Origin:
     user: str = ""  # the user name of the parent's ServiceAccount, if there is no title
     orphan: bool = False
     has_field_list: bool = False  # a permit's record lists fields without their earlier values
+    is_left: bool = False  # the parent was deleted before a user confirmed the deletion of the object
 
     def names(self, key: Key, title: str, user: str) -> bool:
         """Whether it names this object and a parent with this title. Without a title, the ServiceAccount must match."""
@@ -70,13 +76,23 @@ def origins(metadata: Manifest) -> Iterator[Origin]:
         return
     for key, value in annotations.items():
         if key.startswith(ORIGIN_PREFIX) and (parts := _parts(value)):
-            target, word, _, title = parts
-            uid = key.removeprefix(ORIGIN_PREFIX)
+            target, word, protection, title = parts
             yield Origin(
-                uid, target, word == "created", title=title, orphan=word == "orphan", has_field_list=has_field_list(word)
+                key.removeprefix(ORIGIN_PREFIX),
+                target,
+                word == "created",
+                title=title,
+                orphan=word == "orphan",
+                has_field_list=has_field_list(word),
+                is_left=protection == LEFT,
             )
     for untitled in untitled_origins(metadata):
         yield Origin(untitled.parent, untitled.target, untitled.created, user=untitled.user)
+
+
+def left_origin(key: Key, stated: Iterable[Origin]) -> Origin | None:
+    """The origin of the deleted parent that has left this object behind, if any."""
+    return next((origin for origin in stated if origin.is_left and origin.is_about(key)), None)
 
 
 def unguarded(metadata: Manifest) -> list[str]:

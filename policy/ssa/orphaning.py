@@ -3,14 +3,14 @@
 from collections.abc import Callable
 
 from apis.instance_keys import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
-from apis.meta import MANAGED, PARENT_PREFIX, PROTECTED, TAKEN_FROM, TARGET_PREFIX, Manifest
+from apis.meta import LEFT_BEHIND, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, PROTECTED, TAKEN_FROM, TARGET_PREFIX, Key, Manifest
 from apis.values import value_class
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.ssa.baseline_values import VERSION, Values, stored_record
 from policy.ssa.entries import entries_of, is_own, keeper, replacing, version_test, with_granted
 from policy.ssa.field_sets import Fields, as_tree, fields_of, with_ancestors, within
-from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE, origins
-from policy.ssa.ownership import field_manager, may_exist, observe, pointer, without_finalizer, without_owner
+from policy.ssa.origin import LEFT, PERMIT_MANAGER, PERMIT_TITLE, origin_value, origins
+from policy.ssa.ownership import Holding, field_manager, may_exist, observe, pointer, without_finalizer, without_owner
 from policy.ssa.payload import is_mark
 from policy.ssa.writers import is_permit, without_marks
 
@@ -24,8 +24,7 @@ def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bo
     too. The patch tests the resourceVersion.
     """
     metadata = manifest["metadata"]
-    others = [hold for hold in observe(manifest).others(manager) if may_exist(hold.manager, exists)]
-    staying = _RemainingParents(frozenset(hold.parent for hold in others), metadata.get("annotations") or {})
+    others, staying = _other_parents(manifest, manager, exists)
     operations: list[Manifest] = [version_test(metadata["resourceVersion"])]
     kept = entries_of(_with_shared_fields_kept(manifest, manager))
     operations.extend(replacing(manifest, kept))
@@ -44,6 +43,25 @@ def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bo
             operations.append({"op": "test", "path": f"/metadata/managedFields/{index}/manager", "value": sent})
             operations.append({"op": "remove", "path": f"/metadata/managedFields/{index}"})
     return operations
+
+
+def leaving_patch(manifest: Manifest, key: Key, manager: str, title: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
+    """The JSON patch that ends the protection of a created target, and keeps it for the next parent with this title."""
+    metadata = manifest["metadata"]
+    _, staying = _other_parents(manifest, manager, exists)
+    origin = {f"{ORIGIN_PREFIX}{manager.rpartition('/')[2]}": origin_value(key, title, LEFT, created=True)}
+    operations: list[Manifest] = [version_test(metadata["resourceVersion"])]
+    for place, added in (("labels", {MANAGED: "true", LEFT_BEHIND: "true"}), ("annotations", origin)):
+        keys = metadata.get(place) or {}
+        ended = {name for name in keys if (name == PROTECTED or name.startswith(TARGET_PREFIX)) and not staying.need(name)}
+        kept = {name: value for name, value in keys.items() if name not in ended}
+        operations.append({"op": "add", "path": f"/metadata/{place}", "value": kept | added})
+    return operations
+
+
+def _other_parents(manifest: Manifest, manager: str, exists: Callable[[str], bool]) -> tuple[list[Holding], "_RemainingParents"]:
+    others = [hold for hold in observe(manifest).others(manager) if may_exist(hold.manager, exists)]
+    return others, _RemainingParents(frozenset(hold.parent for hold in others), manifest["metadata"].get("annotations") or {})
 
 
 def _with_shared_fields_kept(found: Manifest, holder: str) -> Manifest:

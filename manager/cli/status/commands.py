@@ -18,8 +18,9 @@ def status(
 ) -> int:
     """Show what has failed or waits for a person, with the next command.
 
-    The command reads parents, permits, templates and Tenants, and prints the most urgent finding first. It names the kinds that
-    you may not read. With KIND/NAME, it shows one object with its whole messages.
+    The command reads parents, permits, templates, Tenants and the data that deleted parents have left behind. It prints the
+    most urgent finding first, and names the kinds that you may not read. With KIND/NAME, it shows one object with its whole
+    messages.
 
     \b
     Examples:
@@ -44,7 +45,9 @@ def status(
 
 @click.command()
 @click.argument("name", metavar="KIND/NAME")
-@click.option("-n", "--namespace", default="", metavar="NAME", help="The namespace of a TenantResource.")
+@click.option(
+    "-n", "--namespace", default="", metavar="NAME", help="The namespace of a TenantResource, or of data that was left behind."
+)
 @yes_option
 @dry_run_option("List the removals, and confirm nothing.")
 @click.option(
@@ -60,6 +63,8 @@ def confirm(
 
     KIND/NAME is a GlobalTenantResource or a TenantResource, which you must be allowed to patch. Data is listed first. If the
     removals change before you answer, nothing is confirmed. Removals with different causes are confirmed one list at a time.
+
+    The command also deletes the data that a deleted parent of this name has left behind. It uses your permissions for that.
 
     \b
     Examples:

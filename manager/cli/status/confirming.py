@@ -1,21 +1,28 @@
-"""Lists the removals of a parent, asks, and waits until the controller has taken the confirmation."""
+"""Lists the removals of a parent, asks, and waits until the controller has taken the confirmation.
+
+The data that a deleted parent has left behind has no controller, so the command deletes it.
+"""
 
 import asyncio
 from collections.abc import Iterator
+from contextlib import suppress
 
 from apis.kind import Parent
-from apis.problems import Blocked, Gone, Unavailable
+from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
 from apis.reasons import Reason
 from apis.values import value_class
 from manager.cli.apply.question import ask
 from manager.cli.common import MANAGER, NEEDS_USER, connect, put, say
-from manager.cli.rollout_status import find_parent
+from manager.cli.rollout_status import find_parent, parent_named
 from manager.cli.watching import first_version
+from manager.client.install.left_data import LeftData, deletable, delete_left, find_left_data
 from manager.client.overview.confirming import confirm, read_confirmations
+from manager.controller.cache import is_ready
 from manager.kube.client import ApiCluster
-from policy.overview.confirming import Confirmation
-from policy.plan.messages.failures import counted
+from policy.overview.confirming import Confirmation, left_confirmation
+from policy.plan.messages.failures import counted, some
 from policy.removal.confirmations import confirm_command
+from policy.removal.left_behind import delete_command
 
 
 @value_class
@@ -33,12 +40,14 @@ class Request:
 async def run_confirm(request: Request, kubeconfig: str | None, context: str | None) -> int:
     """Confirm one list of removals, and return the exit code."""
     async with connect(kubeconfig, context, allow_as=True) as cluster:
-        parent = await find_parent(cluster, request.name, request.namespace)
+        try:
+            parent = await find_parent(cluster, request.name, request.namespace)
+        except (Gone, Forbidden) as problem:
+            return await _confirm_left(cluster, request, problem)
         waiting = await read_confirmations(cluster, parent)
-        chosen = _choose(parent, waiting, request.digest)
+        chosen = next((each for each in waiting if request.digest in ("", each.digest)), None)
         if chosen is None:
-            put([(f"{parent}: no removal waits for a confirmation", "")])
-            return 0
+            return await _confirm_left(cluster, request, None)
         put(_lines(parent, chosen))
         if request.dry_run:
             return 0
@@ -53,12 +62,59 @@ async def run_confirm(request: Request, kubeconfig: str | None, context: str | N
         return await _finish(cluster, annotated, chosen.digest, request.timeout)
 
 
-def _choose(parent: Parent, waiting: list[Confirmation], digest: str) -> Confirmation | None:
-    chosen = next((each for each in waiting if digest in ("", each.digest)), None)
-    if digest and chosen is None:
+async def _confirm_left(cluster: ApiCluster, request: Request, unread: Problem | None) -> int:
+    """Delete the data that deleted parents of this name have left behind. `unread` says why there is no present parent."""
+    parent = parent_named(cluster, request.name, request.namespace)
+    left = await _read_left(cluster, request, parent)
+    if unread is not None and not (left.objects or left.kept):
+        raise unread
+    chosen = left_confirmation(left.objects)
+    if request.digest not in ("", chosen.digest):
         remedy = f"review the present ones with `{confirm_command(parent)} --dry-run`"
-        raise Blocked(Reason.STALE, f"{parent}: no waiting removals have the digest {digest}: {remedy}")
-    return chosen
+        raise Blocked(Reason.STALE, f"{parent}: no waiting removals have the digest {request.digest}: {remedy}")
+    if not (left.objects or left.kept):
+        put([(f"{parent}: no removal waits for a confirmation", "")])
+        return 0
+
+    put(_lines(parent, chosen) if left.objects else ())
+    if left.failures:
+        say("copyhold: note: it may have left further targets, in the namespaces and kinds that you cannot list")
+    for container, contents in left.kept.items():
+        remedy = f"to delete it with all its contents, run `{delete_command(container)}`"
+        say(f"copyhold: {container} stays, because it contains {some(sorted(map(str, contents)))}: {remedy}")
+    if request.dry_run:
+        return 0
+    if left.objects and not await _delete_left(cluster, request, parent, chosen):
+        return 1
+    return NEEDS_USER if left.kept else 0
+
+
+async def _read_left(cluster: ApiCluster, request: Request, parent: Parent) -> LeftData:
+    """The data of a name. Raises Blocked while a present parent of that name may still take it back."""
+    namespace = "" if request.namespace == parent.namespace else request.namespace
+    home = parent.namespace or cluster.client.endpoint.namespace or "default"
+    left = (await find_left_data(cluster, namespace, home)).of(parent)
+    if left.objects:
+        with suppress(Gone, Forbidden):  # a user who cannot read the parent deletes only what they may delete anyway
+            present = await find_parent(cluster, request.name, request.namespace)
+            if not present.deleting and (present.cordoned or not is_ready(present)):
+                fault = f"it is not Ready, and may still take back {some([str(each.key) for each in left.objects])}"
+                raise Blocked(Reason.WAITING, f"{parent}: {fault}: first follow `copyhold status {parent.argument}`")
+    return await deletable(cluster, left)
+
+
+async def _delete_left(cluster: ApiCluster, request: Request, parent: Parent, chosen: Confirmation) -> bool:
+    """Ask, and delete the listed objects. Returns whether all are deleted."""
+    if not ask(f"Confirm {counted(len(chosen.removals), 'removal')}?", yes=request.yes):
+        return False
+    left = await _read_left(cluster, request, parent)
+    if left_confirmation(left.objects).digest != chosen.digest:
+        raise Blocked(Reason.STALE, f"{parent}: nothing was confirmed, because the removals have changed: review them again")
+    failures = await delete_left(cluster, left.objects)
+    for key, problem in failures:
+        say(f"copyhold: {key} is not deleted: {problem}")
+    put([(f"{parent}: deleted {counted(len(left.objects) - len(failures), 'target')}", "red" if failures else "green")])
+    return not failures
 
 
 def _lines(parent: Parent, confirmation: Confirmation) -> Iterator[tuple[str, str]]:

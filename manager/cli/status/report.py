@@ -2,7 +2,6 @@
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict
 from datetime import datetime
 from typing import NamedTuple
 
@@ -11,12 +10,14 @@ from apis.kind import Kind
 from apis.meta import Manifest
 from apis.values import value_class
 from manager.cli.common import NEEDS_USER
+from manager.client.install.left_data import LeftData
 from manager.client.overview.controller_health import ControllerHealth, Health
 from manager.client.overview.namespace_view import NamespaceView
 from manager.client.overview.subjects import Source
 from policy.findings.collect import findings
 from policy.findings.coverage import Coverage
 from policy.findings.finding import Finding, Urgency
+from policy.findings.left_data import left_findings
 from policy.kube.timestamps import format_time
 
 FAILED = 4
@@ -43,6 +44,7 @@ class Report:
     now: datetime
     namespace: NamespaceView | None = None
     coverages: Sequence[Coverage] = ()
+    may_miss_data: bool = False  # deleted parents leave data behind, and the user cannot list all kinds
 
     @property
     def exit_code(self) -> int:
@@ -55,10 +57,11 @@ class Report:
     def document(self) -> Manifest:
         """The output of `-o json`."""
         document: Manifest = {
-            "controller": asdict(self.controller),
+            "controller": {name: getattr(self.controller, name) for name in ("health", "detail", "version", "namespace")},
             "checked": {f"{noun}s": count for noun, count in self.checked.items()},
             "findings": list(map(_document, self.findings)),
             "omitted": [{"kind": str(each.kind), "exceptNamespace": each.only} for each in self.omissions],
+            "leftBehindComplete": not self.may_miss_data,
         }
         return (
             document if self.namespace is None else document | {"namespace": _namespace_document(self.namespace, self.coverages)}
@@ -72,14 +75,17 @@ def report_of(
     now: datetime,
     view: NamespaceView | None = None,
     coverages: Sequence[Coverage] = (),
+    *,
+    left: LeftData,
 ) -> Report:
     """The report for a namespace, or for all."""
     subjects = [subject for source in sources for subject in source.subjects]
     counts = Counter(_noun(subject.kind) for subject in subjects)
     omitted = (each for each in sources if each.listing is None or (each.namespace and not each.name))
     omissions = [Omission(source.kind, source.namespace) for source in omitted]
-    found = findings(subjects, now, namespace, coverages)
-    return Report(controller, {noun: counts[noun] for noun in _NOUNS}, found, omissions, now, view, coverages)
+    found = findings(subjects, now, namespace, coverages, left_findings(left.objects, left.namespace))
+    may_miss_data = controller.leaves_data and bool(left.failures)
+    return Report(controller, {noun: counts[noun] for noun in _NOUNS}, found, omissions, now, view, coverages, may_miss_data)
 
 
 def _namespace_document(view: NamespaceView, coverages: Sequence[Coverage]) -> Manifest:

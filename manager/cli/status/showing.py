@@ -16,6 +16,7 @@ from manager.cli.common import connect, put
 from manager.cli.signals import until_signal
 from manager.cli.status.report import Report, report_of
 from manager.cli.status.text import lines
+from manager.client.install.left_data import LeftData, find_left_data
 from manager.client.overview.controller_health import read_health
 from manager.client.overview.namespace_view import read_namespace, read_records
 from manager.client.overview.subjects import Source, read_sources
@@ -23,6 +24,7 @@ from manager.common.frontends import report_retry
 from manager.kube.client import ApiCluster
 from manager.kube.clock import ServerTime
 from policy.findings.collect import KINDS
+from policy.removal.left_data import named_parent
 
 PERIOD = 10.0
 """Seconds between two reports of a watch without events. The controller's health and some findings depend on the time."""
@@ -46,10 +48,14 @@ async def show_status(request: Request, kubeconfig: str | None, context: str | N
     now = ServerTime(lambda: datetime.now(UTC), time.monotonic)
     async with connect(kubeconfig, context, heard=now.heard, allow_as=True) as cluster:
         sources = await _read(cluster, request)
+        left = await _read_left(cluster, sources, request)
+        if request.name and not left.objects and not any(source.objects for source in sources):
+            kind, place = sources[0].kind, f" in namespace {sources[0].namespace}" if sources[0].kind.namespaced else ""
+            raise Gone(f"{kind.kind} {sources[0].name} does not exist{place}: correct the argument")
         if request.watch:
-            await until_signal(_watch(cluster, sources, request, now))
+            await until_signal(_watch(cluster, sources, left, request, now))
             return 0
-        report = await _report(cluster, sources, request, now())
+        report = await _report(cluster, sources, left, request, now())
     _print(report, request)
     return report.exit_code
 
@@ -64,11 +70,19 @@ async def _read(cluster: ApiCluster, request: Request) -> list[Source]:
     if not kinds or len(names) not in (1, 2) or not all(names):
         raise click.UsageError(f"{request.name!r} names no parent, permit or template: write KIND/NAME, as in gtr/baseline")
     namespace = names[0] if len(names) == 2 else home
-    sources = _readable(await read_sources(cluster, kinds, (namespace,), names[-1]), namespace)
-    if not any(source.objects for source in sources):
-        place = f" in namespace {namespace}" if kinds[0].namespaced else ""
-        raise Gone(f"{kinds[0].kind} {names[-1]} does not exist{place}: correct the argument")
-    return sources
+    return _readable(await read_sources(cluster, kinds, (namespace,), names[-1]), namespace)
+
+
+async def _read_left(cluster: ApiCluster, sources: list[Source], request: Request) -> LeftData:
+    """The data that deleted parents have left behind: all of it, that in the namespace, or that of the named parent."""
+    home = request.namespace or cluster.client.endpoint.namespace or "default"
+    if not request.name:
+        return await find_left_data(cluster, request.namespace, home)
+    source = sources[0]
+    if not source.kind.traits.has_groups or source.kind.lower is None:
+        return LeftData()
+    left = await find_left_data(cluster, "", source.namespace or home)
+    return left.of(named_parent(source.kind, source.namespace, source.name))
 
 
 def _readable(sources: list[Source], namespace: str) -> list[Source]:
@@ -80,26 +94,28 @@ def _readable(sources: list[Source], namespace: str) -> list[Source]:
     raise Blocked(Reason.FORBIDDEN, f"you may not list {what}: ask for the role copyhold-auditor")
 
 
-async def _report(cluster: ApiCluster, sources: list[Source], request: Request, now: datetime) -> Report:
+async def _report(cluster: ApiCluster, sources: list[Source], left: LeftData, request: Request, now: datetime) -> Report:
     health, namespace = await read_health(cluster, now), request.namespace
     if not namespace or request.name:
-        return report_of(health, sources, namespace, now)
+        return report_of(health, sources, namespace, now, left=left)
     view = await read_namespace(cluster, namespace)
     subjects = [subject for source in sources for subject in source.subjects]
     coverages = await view.coverages(subjects, partial(read_records, cluster, namespace=namespace))
-    return report_of(health, sources, namespace, now, view, coverages)
+    return report_of(health, sources, namespace, now, view, coverages, left=left)
 
 
-async def _watch(cluster: ApiCluster, sources: list[Source], request: Request, now: ServerTime) -> None:
+async def _watch(cluster: ApiCluster, sources: list[Source], left: LeftData, request: Request, now: ServerTime) -> None:
     changed = asyncio.Event()
     readable = (source for source in sources if source.listing is not None)
     tasks = [asyncio.create_task(source.watch(cluster, changed.set, report_retry)) for source in readable]
-    shown = None
+    shown, searched = None, time.monotonic()
     try:
         while True:
             changed.clear()
             try:
-                report = await _report(cluster, sources, request, now())
+                if time.monotonic() >= searched + PERIOD:  # it lists every kind
+                    left, searched = await _read_left(cluster, sources, request), time.monotonic()
+                report = await _report(cluster, sources, left, request, now())
             except Unavailable as problem:
                 report_retry(problem)
             else:

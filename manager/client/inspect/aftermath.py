@@ -33,6 +33,8 @@ class Write(NamedTuple):
             return self.target.preview.result or found
         if found is None or decision.verb == Verb.REMOVE:
             return None
+        if decision.keeps_origin:
+            return found
         if decision.verb == Verb.ORPHAN or self.target.preview.stays:
             return after_orphan(found, self.parent.manager, labelled=decision.labels_orphan)
         return after_release(found, self.parent.manager, decision.item.managed_by, labelled=decision.labels_orphan)

@@ -1,5 +1,6 @@
 """Finds the objects with Copyhold's labels in all kinds, for the commands that cannot rely on an inventory."""
 
+import asyncio
 from collections.abc import Callable
 from dataclasses import field
 
@@ -12,6 +13,8 @@ from manager.kube.retries import retry_on
 
 Filter = Callable[[Manifest], bool]
 
+_CONCURRENT_LISTS = 8
+
 
 @value_class
 class Search:
@@ -23,19 +26,20 @@ class Search:
 
 async def search(cluster: ApiCluster, labels: str = MANAGED, namespace: str = "", wanted: Filter = lambda _: True) -> Search:
     """List every kind, in one namespace or in the whole cluster. A kind that fails does not hide the others."""
-    found = Search()
-    for resource in await cluster.served():
-        if not {"list", "patch"} <= resource.verbs or (namespace and not resource.namespaced):
-            continue
+    served = (each for each in await cluster.served() if {"list", "patch"} <= each.verbs and (each.namespaced or not namespace))
+    slots = asyncio.Semaphore(_CONCURRENT_LISTS)
+
+    async def of_kind(resource: Resource) -> Search:
         try:
-            objects = await _list(cluster, resource, namespace, labels, wanted)
+            async with slots:
+                return Search([(resource, manifest) for manifest in await _list(cluster, resource, namespace, labels, wanted)])
         except Gone:
-            continue  # its CRD was deleted a moment ago
+            return Search()  # its CRD was deleted a moment ago
         except Problem as problem:
-            found.failures.append((f"listing {resource.plural}", problem))
-        else:
-            found.objects.extend((resource, manifest) for manifest in objects)
-    return found
+            return Search(failures=[(f"listing {resource.plural}", problem)])
+
+    parts = await asyncio.gather(*map(of_kind, served))
+    return Search([each for part in parts for each in part.objects], [each for part in parts for each in part.failures])
 
 
 async def _list(cluster: ApiCluster, resource: Resource, namespace: str, labels: str, wanted: Filter) -> list[Manifest]:

@@ -31,6 +31,7 @@ class ControllerHealth:
     detail: str
     version: str = ""
     namespace: str = ""
+    leaves_data: bool = False  # it has `--leave-unconfirmed-data`
 
 
 async def read_health(reader: ClusterReader, now: datetime) -> ControllerHealth:
@@ -50,7 +51,8 @@ async def read_health(reader: ClusterReader, now: datetime) -> ControllerHealth:
 
     version = ", ".join(sorted({settings.version for settings in entries.values()}))
     groups = [ElectionGroup("" if key == ALL_KINDS else key) for key, settings in entries.items() if settings.leases]
-    return ControllerHealth(*await _from_leases(reader, namespace, groups, now), version, namespace)
+    leaves_data = any(settings.leave_unconfirmed_data for settings in entries.values())
+    return ControllerHealth(*await _from_leases(reader, namespace, groups, now), version, namespace, leaves_data)
 
 
 async def _from_leases(reader: ClusterReader, namespace: str, groups: list[ElectionGroup], now: datetime) -> tuple[Health, str]:

@@ -31,7 +31,7 @@ from policy.plan.writing.write_options import has_merged, member
 from policy.ssa.entries import entries_of, pinned, replacing, version_test
 from policy.ssa.hand_over import before_release
 from policy.ssa.merge_lists import leave
-from policy.ssa.orphaning import orphan_patch
+from policy.ssa.orphaning import leaving_patch, orphan_patch
 from policy.ssa.ownership import Holding, field_manager, observe, pointer, without_owner
 from policy.ssa.payload import identity_only
 from policy.ssa.shared_maps import emptying_patch, without_shared_maps
@@ -131,7 +131,7 @@ async def _other_creators(options: ExecuteOptions, decision: Decision) -> list[H
 
 
 async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
-    """Remove only Copyhold's labels and annotations."""
+    """Remove only Copyhold's labels and annotations. Unconfirmed data loses only its protection."""
     key = decision.key
     resource = resource_for(decision)
     found = await read_metadata(options.cluster, resource, key, actor_for(owner))
@@ -143,7 +143,11 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
         raise Stale(f"{key} was replaced while it was being orphaned")
 
     former_owners = decision.former_owners | hooks_of(owner).former_owners(decision, owner, found)
-    operations = orphan_patch(found, owner.manager, exists=options.exists)
+    if decision.keeps_origin:
+        operations = leaving_patch(found, key, owner.manager, owner.title, exists=options.exists)
+        former_owners |= {owner.parent}
+    else:
+        operations = orphan_patch(found, owner.manager, exists=options.exists)
     for reference in reversed(found["metadata"].get("ownerReferences") or ()):
         if reference["uid"] in former_owners:  # the garbage collector would delete the target with that owner
             operations += without_owner(found, reference["uid"])

@@ -29,7 +29,7 @@ def orphan_digest(found: Manifest) -> str:
 def may_return(decision: Decision, owner: Owner) -> bool:
     """Whether the parent orphans an object that it has created, manages alone, and that has not drifted."""
     item = decision.item
-    if item.live is None or item.record is None or item.record.gone:
+    if item.live is None or item.record is None or item.record.gone or decision.keeps_origin:
         return False
     mine = item.live.held_by(owner.manager)  # None if a crash has interrupted the orphaning
     has_drifted = mine is not None and mine.fields != item.record.fields

@@ -1,0 +1,38 @@
+"""The findings for the unconfirmed data of deleted parents."""
+
+from collections.abc import Iterable, Iterator
+
+from apis.meta import Key
+from apis.reasons import Reason
+from policy.findings.finding import Action, Finding, Places, Urgency
+from policy.plan.messages.failures import counted, some
+from policy.removal.confirmations import confirm_command
+from policy.removal.left_data import LeftObject
+
+_LISTED = 50
+
+
+def left_findings(objects: Iterable[LeftObject], namespace: str = "") -> Iterator[Finding]:
+    """One finding for each name of a parent. With a `namespace`, the objects are only those in it."""
+    by_parent: dict[Key, list[LeftObject]] = {}
+    for each in sorted(objects, key=lambda each: each.key):
+        by_parent.setdefault(each.parent.ref.key, []).append(each)
+
+    for left in by_parent.values():
+        parent = left[0].parent
+        place = f" -n {namespace}" if namespace not in ("", parent.namespace) else ""
+        releases = " and ".join(f"`copyhold release --parent {uid}`" for uid in sorted({each.parent.uid for each in left}))
+        yield Finding(
+            subject=parent,
+            urgency=Urgency.WAITING,
+            reason=Reason.TARGETS_LEFT_BEHIND,
+            summary=f"Its deletion has left {counted(len(left), 'target')} behind, unlocked.",
+            detail=some([str(each.key) for each in left], _LISTED),
+            remedy=(
+                "A parent of this name takes back the targets that it renders."
+                f" To keep them without a parent, an administrator runs {releases}. To delete them with their data:"
+            ),
+            command=confirm_command(parent) + place,
+            places=Places(tuple(sorted({each.key.namespace for each in left} - {""}))),
+            action=Action.CONFIRM,
+        )
