@@ -1,6 +1,7 @@
 """Finds the setting because of which a deletion needs a confirmation."""
 
 from dataclasses import dataclass
+from datetime import datetime
 from functools import cached_property
 
 from apis.intent import Group
@@ -9,6 +10,7 @@ from apis.problems import Invalid
 from apis.record import Record
 from policy.kube.contents import has_data
 from policy.plan.mentions import Mention, Mentions
+from policy.removal.expiry import has_ended
 from policy.settings import ControllerSettings
 
 _OWN_GROUP = "its group has policy.confirmDeletion"
@@ -32,13 +34,16 @@ class ConfirmSettings:
     def _has_confirming_group(self) -> bool:
         return any(group.policy.confirm_deletion for group, _ in self._groups)
 
-    def why_needs_confirmation(self, record: Record) -> str:
-        """The setting because of which the deletion of a target needs a confirmation, or ""."""
+    def why_needs_confirmation(self, record: Record, now: datetime) -> str:
+        """The setting because of which the deletion of a target needs a confirmation, or "".
+
+        A group that has ended is not in the spec. The record has its setting, and no other group may prolong the target.
+        """
         if not self.parent.traits.has_groups:
             return ""
         if record.policy.confirm_deletion:
             return _OWN_GROUP
-        if self._has_confirming_group and (why := self._why_in_spec(record)):
+        if self._has_confirming_group and not has_ended(record.policy, now) and (why := self._why_in_spec(record)):
             return why
         if self.controller.confirm_data_deletion and has_data(record):
             return "the controller runs with --confirm-data-deletion"

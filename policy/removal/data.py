@@ -56,7 +56,7 @@ def _why_unconfirmed(item: Item, record: Record, evidence: Evidence) -> str:
     if is_confirmed(record, Reason.PRUNE_BLOCKED):
         return ""
     return (
-        evidence.settings.why_needs_confirmation(record)
+        evidence.settings.why_needs_confirmation(record, evidence.now)
         or _why_inherited(item, evidence.parent)
         or _why_reserved(record, evidence)
     )

@@ -39,7 +39,7 @@ def label(removal: Decision, record: Record, evidence: Evidence) -> Decision:
     if removal.verb == Verb.ORPHAN:
         needs_label = is_shared_data or evidence.in_deletable_container[record.key]
     else:
-        needs_label = is_shared_data and bool(evidence.settings.why_needs_confirmation(record))
+        needs_label = is_shared_data and bool(evidence.settings.why_needs_confirmation(record, evidence.now))
     return replace(removal, labels_orphan=True) if needs_label else removal
 
 

@@ -122,7 +122,7 @@ class OtherContents:
             settings = ConfirmSettings(other, plan_ctx.settings)
             for container, record in inside:
                 self._recorded.setdefault(record.key, set()).add(other.uid)
-                is_guarded = record.key in unmatched or bool(settings.why_needs_confirmation(record))
+                is_guarded = record.key in unmatched or bool(settings.why_needs_confirmation(record, self._now))
                 if stay := other_stay(orphans.get(record.key, record), other, container, is_guarded=is_guarded):
                     contents.append(Content(container, stay, f"{record.key} of {other}"))
         return contents

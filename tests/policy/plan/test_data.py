@@ -20,11 +20,12 @@ from tests.support.build import ME, OTHER, OWNER, applied, hold, item, live, par
 from tests.support.evidence import after_gates
 from tests.support.policy.data import CLAIM, SPACE, removal
 from tests.support.policy.tenancy import WORLD
-from tests.support.pruning import ENDED, permit
+from tests.support.pruning import ENDED, NOW, permit
 from tests.support.stage import config_map, group
 
 ORPHAN, RENDERED, WAITING = Stay
 CONFIRMING = policy(confirm_deletion=True)
+PAST = "2000-01-01T00:00:00Z"
 CONFIRM = {"confirmDeletion": True}
 
 
@@ -69,13 +70,16 @@ def test_the_contents_and_the_confirmation_decide_a_deletion(stays, confirms, co
         (record(), rule(group(config_map("other"), policy=CONFIRM)), False),
         (record(group_id="a"), rule(group(config_map("other"), name="a", policy=CONFIRM)), True),
         (record(CLAIM), rule(group(config_map("other"), policy=CONFIRM)), True),
+        (record(CLAIM, policy=policy(until="2999-01-01T00:00:00Z")), rule(group(config_map("other"), policy=CONFIRM)), True),
+        (record(CLAIM, policy=policy(until=PAST)), rule(group(config_map("other"), policy=CONFIRM)), False),
+        (record(CLAIM, policy=policy(until=PAST, confirm_deletion=True)), rule(), True),
         (record(CLAIM), rule(group(config_map("other"), policy=CONFIRM), group(CLAIM.manifest)), False),
         (record(CLAIM, group_id="a"), rule(group(config_map("x"), policy=CONFIRM), group(config_map("y"), name="a")), False),
         (record(CLAIM), rule(group(config_map("other"), policy=CONFIRM), group(template="{{ x }}")), True),
     ],
 )
 def test_the_record_the_spec_or_the_flag_asks_for_a_confirmation(recorded, data_rule, confirmed):
-    assert bool(data_rule.why_needs_confirmation(recorded)) == confirmed
+    assert bool(data_rule.why_needs_confirmation(recorded, NOW)) == confirmed
 
 
 @pytest.mark.parametrize(

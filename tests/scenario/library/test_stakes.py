@@ -9,6 +9,7 @@ import pytest
 from apis.meta import CONFIRM_PRUNE
 from copyhold import Group
 from tests.scenario.removal.manifests import REFUSED, binding, claim, exists, namespace, subjects
+from tests.support.api import ref
 from tests.support.library import OPEN, TARGET_RULES
 from tests.support.stage import config_map
 
@@ -99,6 +100,25 @@ def test_after_until_only_data_waits_for_a_confirmation(shop, clock):
     clock[0] += HOUR
     result = shop.settled(owner, replace(group, policy=CONFIRM))
     assert [(item.name, item.reason) for item in result.items] == [("data", "ConfirmationPending")]
+
+
+@pytest.mark.parametrize("access", ["passed", "dropped at its end", "dropped earlier"])
+@pytest.mark.parametrize("kind", ["ConfigMap", "Secret"])
+def test_the_confirmation_of_one_group_keeps_no_data_of_another_past_its_end(shop, clock, access, kind):
+    owner = shop.owner()
+    token = ref("v1", "Secret", "token", shop.home)
+    lasting = Group("lasting", [ref("v1", kind, "lasting")], CONFIRM)
+    temporary = Group("access", [token], replace(OPEN, condition="object == null"), until=clock[0] + HOUR)
+    assert shop.reconcile(owner, lasting, temporary).ready
+    if access == "dropped earlier":  # it may have been renamed, and moved to the other group
+        waiting = shop.reconcile(owner, lasting)
+        assert exists(shop.stage, token)
+        assert waiting.requeue_after <= HOUR.total_seconds()
+
+    clock[0] += HOUR
+    groups = [lasting, temporary] if access == "passed" else [lasting]
+    assert {change.name: change.action for change in shop.plan(owner, *groups)}["token"] == "Remove"
+    assert (shop.reconcile(owner, *groups).ready, exists(shop.stage, token)) == (True, False)
 
 
 @pytest.mark.parametrize("policy", [OPEN, ORPHAN], ids=["removed", "orphan"])
