@@ -18,13 +18,14 @@ from policy.ssa.ownership import Live
 from policy.upgrade.permits import is_interrupted_without_origin
 
 _OF_RIVAL = (
-    "has created the object, and shares it only with its follow-ups:"
+    "has created the object, and shares it only with its follow-ups, or, unless it is data,"
+    " with permits of its template that render it equally:"
     " extend that permit, wait for its end, or request a permit with another name or other parameters"
 )
 
 
 class PermitHooks(PlanHooks):
-    """A permit shares the objects that it creates only with its follow-ups, so that its end revokes the access."""
+    """A permit shares the objects that it creates only with permits that continue them, so that its end revokes the access."""
 
     def without_unproven(self, live: Live, key: Key, record: Record | None, parent: Parent) -> Live:
         """A pending record may replace a missing origin."""

@@ -1,10 +1,15 @@
-"""Decides when a permit leaves a target to another permit, so that access continues without a gap."""
+"""Decides which permits share a target, and when one leaves it to another, so that access continues without a gap."""
 
+from collections.abc import Iterable
 from datetime import datetime
 
 from apis.kind import Parent
-from apis.meta import Manifest, text_at
+from apis.meta import Manifest, Ref, text_at
+from policy.kube.canonical import canonical
+from policy.kube.contents import is_generated, is_stateless
+from policy.permits.revocation.fail_safe import without_timer_references
 from policy.plan.ownership.exceptions import grants_access
+from policy.ssa.payload import Desired
 from policy.upgrade.follow_ups import are_linked_by_name
 
 
@@ -15,7 +20,8 @@ def succeeds(other: Parent, permit: Parent, now: datetime) -> bool:
 
 def extends(permit: Parent, other: Parent) -> bool:
     """Whether a permit is a follow-up of `other`, from the same version of the template."""
-    return text_at(permit.status, "request", "extends") == other.name and _same_template(other, permit, "uid", "generation")
+    is_named = (permit.namespace, text_at(permit.status, "request", "extends")) == (other.namespace, other.name)
+    return is_named and _same_template(other, permit, "uid", "generation")
 
 
 def first_uid(permit: Parent) -> str:
@@ -35,6 +41,21 @@ def in_one_chain(permit: Parent, other: Parent) -> bool:
     return first_uid(permit) == first_uid(other) or are_linked_by_name(permit, other)
 
 
+def may_share(other: Parent, permit: Parent, desired: Desired) -> bool:
+    """Whether two permits have the same template, and a target is data for neither. They must also render it equally."""
+    groups = (other.status.get("request") or {}).get("resources") or ()
+    conditional = (target for group in groups if text_at(group, "policy", "condition") for target in group.get("targets") or ())
+    has_condition = any(Ref.of(target).key == desired.key for target in conditional)
+    is_data = desired.generated or is_generated(desired.key, has_condition=has_condition) or not is_stateless(desired.key)
+    return not is_data and _same_template(other, permit, "uid")
+
+
+def renders_equally(desired: Desired, snapshot: Iterable[Manifest]) -> bool:
+    """Whether another permit's snapshot has the same manifest. Neither permit then gets more than its reviewers have seen."""
+    mine = canonical(without_timer_references(desired.manifest))
+    return any(Ref.of(target).key == desired.key and canonical(target) == mine for target in snapshot)
+
+
 def keeps_data(other: Parent, permit: Parent, now: datetime) -> bool:
     """Whether an unrelated permit keeps an object with data that it shares, as release 0.5.0 allowed.
 
@@ -46,8 +67,6 @@ def keeps_data(other: Parent, permit: Parent, now: datetime) -> bool:
 def _same_template(first: Parent, second: Parent, *fields: str) -> bool:
     template = _template_of(first)
     other = _template_of(second)
-    if first.namespace != second.namespace:
-        return False
     return all(field in template and template[field] == other.get(field) for field in fields)
 
 

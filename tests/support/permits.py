@@ -230,16 +230,17 @@ def role_binding(name: str, namespace: str, cluster_role: str, user: str) -> Man
 
 
 @contextmanager
-def permits(stage: Stage, webhook: PermitWebhook) -> Iterator[Permits]:
-    """Activate admission in the stage's namespace `home` within the block."""
-    made = ours(webhook.place, webhook.bundle, stage.name("permits"), stage.home)
+def permits(stage: Stage, webhook: PermitWebhook, namespace: str = "") -> Iterator[Permits]:
+    """Activate admission in a namespace within the block, by default in the stage's `home`."""
+    home = namespace or stage.home
+    made = ours(webhook.place, webhook.bundle, f"permits-{namespace or stage.mark}", home)
     for manifest in made:
         stage.api.create(manifest).expect(201)
     try:
-        found = Permits(stage, webhook, stage.home, stage.account.name)
+        found = Permits(stage, webhook, home, stage.account.name)
         found.alice, found.bob = found.requester("alice"), found.reviewer("bob")
         eventually(partial(_in_force, found))
-        judging(stage.api, stage.home)
+        judging(stage.api, home)
         yield found
     finally:
         for manifest in made:

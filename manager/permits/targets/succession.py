@@ -5,17 +5,23 @@ from datetime import datetime
 
 from apis.intent import Deletion
 from apis.kind import Parent
+from apis.problems import Blocked
+from manager.permits.snapshot import secrets
+from manager.permits.snapshot.layout import targets_of
 from manager.reconcile.planning.plan_context import PlanContext
 from policy.kube.contents import has_data, is_binding
-from policy.permits.succession import extends, in_one_chain, keeps_data, succeeds
+from policy.permits.succession import extends, in_one_chain, keeps_data, may_share, renders_equally, succeeds
 from policy.plan.decide import Item
 from policy.plan.ownership.peers import Proof
+from policy.ssa.masking import is_secret
+from policy.ssa.ownership import Holding
+from policy.ssa.payload import Desired
 
 
 async def with_succession(plan_ctx: PlanContext, permit: Parent, item: Item, now: datetime) -> Item:
     """The item, with any handover to or from another parent of its object."""
     if item.desired:
-        return await _with_rival(plan_ctx, permit, _with_continuation(plan_ctx, permit, item))
+        return await _with_rival(plan_ctx, permit, _with_continuation(plan_ctx, permit, item), item.desired)
     return await _with_successor(plan_ctx, permit, item, now)
 
 
@@ -29,24 +35,50 @@ def _with_continuation(plan_ctx: PlanContext, parent: Parent, item: Item) -> Ite
     return replace(item, condition=any(other is not None and extends(parent, other) for other in others))
 
 
-async def _with_rival(plan_ctx: PlanContext, permit: Parent, item: Item) -> Item:
-    """Note an unrelated permit that has created the object. A user can forge managedFields, so its record must agree."""
+async def _with_rival(plan_ctx: PlanContext, permit: Parent, item: Item, desired: Desired) -> Item:
+    """Note an unrelated permit that has created the object, and does not share it with this one."""
     if item.live is None or item.live.held_by(permit.manager) is not None:
         return item
-    rival = None
+    creators = await _creating_permits(plan_ctx, item)
+    unrelated = [(hold, other) for hold, other in creators if not in_one_chain(permit, other)]
+    if not unrelated:
+        return item
+    for _, other in creators:
+        # A follow-up that changes nothing affects no other permit, so it continues whatever its predecessor shares.
+        if in_one_chain(permit, other) and await _renders_equally(plan_ctx, other, desired):
+            return item
+
+    for hold, other in unrelated:
+        if not item.live.terminating and may_share(other, permit, desired) and await _renders_equally(plan_ctx, other, desired):
+            continue
+        rival = replace(hold, title=str(other) if other.namespace == permit.namespace else "a permit in another namespace")
+        peers = (replace(peer, holding=rival) if peer.holding == rival else peer for peer in item.peers)  # with its title
+        return replace(item, peers=tuple(peers)).with_proof(Proof.RIVAL, rival)
+    return item
+
+
+async def _creating_permits(plan_ctx: PlanContext, item: Item) -> list[tuple[Holding, Parent]]:
+    """The permits that have created or joined the object. A user can forge managedFields, so their records must agree."""
+    found = []
     for hold in item.managed_by:
         other = plan_ctx.parent_of(hold.parent)
         if other is None or not other.traits.temporary or hold.mark != "created" or hold in item.lower:
             continue
-        if not await plan_ctx.created_by(hold.parent, item.key):
-            continue
-        if in_one_chain(permit, other):
-            return item
-        rival = replace(hold, title=str(other) if other.namespace == permit.namespace else "a permit in another namespace")
-    if rival is None:
-        return item
-    peers = (replace(peer, holding=rival) if peer.holding == rival else peer for peer in item.peers)  # with its title
-    return replace(item, peers=tuple(peers)).with_proof(Proof.RIVAL, rival)
+        if await plan_ctx.created_by(hold.parent, item.key):
+            found.append((hold, other))
+    return found
+
+
+async def _renders_equally(plan_ctx: PlanContext, other: Parent, desired: Desired) -> bool:
+    """The digests of a Secret in two statuses differ even for equal values, so this compares the stored values."""
+    if not other.status.get("request"):
+        return False
+    if not is_secret(desired.manifest):
+        return renders_equally(desired, targets_of(other.status["request"]))
+    try:
+        return renders_equally(desired, await secrets.read(plan_ctx.reader, plan_ctx.accounts.manager_namespace, other.object))
+    except Blocked:  # the other permit reports that its values are lost
+        return False
 
 
 async def _with_successor(plan_ctx: PlanContext, permit: Parent, item: Item, now: datetime) -> Item:

@@ -160,6 +160,14 @@ def armed(intent: Intent, jobs: Mapping[str, Manifest], until: datetime, now: da
     return replace(intent, groups=tuple(groups))
 
 
+def without_timer_references(target: Manifest) -> Manifest:
+    """A target as the snapshot has it, before `armed` has added the reference to its timer."""
+    metadata = dict(target["metadata"])
+    owners = metadata.pop("ownerReferences", ())
+    is_armed = bool(owners) and all(text_at(owner, "name").startswith(FAIL_SAFE_PREFIX) for owner in owners)
+    return target | {"metadata": metadata} if is_armed else target
+
+
 def _ttl(job: Manifest | None, until: datetime, now: datetime) -> int:
     start = now if job is None else parse_time(finished_at(job) or job["metadata"]["creationTimestamp"])
     return min(max(math.ceil((until - start).total_seconds()) + DELAY, 0), _MAX_TTL)

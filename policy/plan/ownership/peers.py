@@ -24,7 +24,7 @@ class Proof(Enum):
     EVICTED = auto()
     """It belongs to the platform, and has taken the object from this parent."""
     RIVAL = auto()
-    """It is a permit that has created the object, and is not in the chain of follow-ups of this permit."""
+    """It is a permit that has created the object, and does not share it with this permit."""
     SUCCESSOR = auto()
     """It is a permit that continues the access of this permit, and deletes the object at its own end."""
     ADOPTED = auto()

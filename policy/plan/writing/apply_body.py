@@ -36,7 +36,8 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
     that share a field manager, the second then sees that the first has adopted the object. It does the same if the parent's
     managedFields entry was just rebuilt, because a restore may overwrite that entry before the apply arrives. The version
     also ties the apply to the fields that it has inherited, and limits a forced apply to the conflicts with parents that agree.
-    In a cycle, it keeps `force` from undoing an edit that the plan has not seen.
+    In a cycle, it keeps `force` from undoing an edit that the plan has not seen. Of two permits that join an object at once,
+    the second must see what the first has applied.
     """
     desired = decision.item.desired
     live = decision.item.live
@@ -46,7 +47,8 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
     takes = (desired.write_options.take and decision.verb == Verb.ADOPT) or decision.reason == Reason.TAKE_OVER
     inherits = owner.predecessor or decision.item.offered_by or decision.has_inherited
     binding = desired.policy.condition or decision.may_be_restored or takes or inherits or desired.peers or decision.may_undo_edit
-    version = live.version if pinned and binding else ""
+    joins = owner.temporary and decision.item.is_joinable
+    version = live.version if pinned and (binding or joins) else ""
     return payload(
         desired, owner.parent, owner.account, created=decision.created, uid=live.uid, version=version, title=owner.title
     )

@@ -34,7 +34,7 @@ def permit(
         pytest.param(permit(active={"until": "soon"}), False, id="an unreadable end"),
         pytest.param(permit(metadata={"deletionTimestamp": "2026-03-01T11:00:00Z"}), False, id="being deleted"),
         pytest.param(permit(template="u"), False, id="another template"),
-        pytest.param(permit(metadata={"namespace": "bank"}), False, id="another namespace"),
+        pytest.param(permit(metadata={"namespace": "bank"}), True, id="a global template in another namespace"),
         pytest.param(permit(request=None), False, id="no snapshot"),
     ],
 )
@@ -53,3 +53,7 @@ def test_a_follow_up_continues_only_the_named_permit_of_the_same_template_versio
 
 def test_a_follow_up_of_another_template_continues_nothing() -> None:
     assert not extends(permit(follows="first", template="u"), permit())
+
+
+def test_a_follow_up_does_not_continue_a_namesake_in_another_namespace() -> None:
+    assert not extends(permit(follows="first", metadata={"namespace": "bank"}), permit())

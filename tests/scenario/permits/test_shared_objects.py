@@ -1,4 +1,4 @@
-"""A permit shares its objects only with its follow-ups, which continue them under the same names."""
+"""A permit shares its data only with its follow-ups, which continue them under the same names."""
 
 from datetime import timedelta
 
