@@ -169,10 +169,13 @@ def pause(name: str, namespace: str, timeout: float, kubeconfig: str | None, con
 @rollout.command()
 @_name
 @_namespace
+@click.option("--change", metavar="ID", help="Resume only if this is the present change. `copyhold rollout status` shows the ID.")
 @_timeout
 @cluster_options
 @failing_plainly
-def resume(name: str, namespace: str, timeout: float, kubeconfig: str | None, context: str | None) -> int:
+def resume(
+    name: str, namespace: str, timeout: float, kubeconfig: str | None, context: str | None, change: str | None = None
+) -> int:
     """End a pause, or continue a halted rollout in spite of its failures.
 
     NAME is a GlobalTenantResource, or a TenantResource if you use -n. If the rollout is both paused and halted, the command ends
@@ -196,6 +199,6 @@ def resume(name: str, namespace: str, timeout: float, kubeconfig: str | None, co
     async def work() -> int:
         async with connect(kubeconfig, context, allow_as=True) as cluster:
             parent = await caught_up(cluster, await find_parent(cluster, name, namespace), timeout)
-            return await perform(cluster, parent, steering.resume(parent), timeout)
+            return await perform(cluster, parent, steering.resume(parent, change=change), timeout)
 
     return in_loop(work())

@@ -48,6 +48,7 @@ class Finding:
     """`detail` is the controller's message, and can quote users. If it states the cause, it is also the headline, `summary`.
 
     `remedy` adds only what the message lacks. `command` only reads, or asks before it writes.
+    `action_command` promotes, resumes or ends without a question, and is only for scripts.
     """
 
     subject: Parent  # also a permit or a template
@@ -60,6 +61,7 @@ class Finding:
     since: datetime | None = None
     places: Places = field(default_factory=Places)
     action: Action | None = None
+    action_command: str = ""
 
     @property
     def is_quoted(self) -> bool:

@@ -41,6 +41,7 @@ def _excess_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
             summary=excess.summary,
             remedy="End the permit with `copyhold permit expire`, and check the role." if can_end else excess.remedy,
             command=_command("show", permit),
+            action_command=_command("expire", permit) if can_end else "",
             detail=excess.detail,
             since=since,
             places=Places(tuple(sorted(namespaces - {""})), complete="" not in namespaces),
@@ -93,7 +94,8 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
     elif phase == Phase.ACTIVE and overridden:
         until = active_of(permit.status).get("until") or "it is ended"
         remedy = "End it with `copyhold permit expire` when it is no longer needed."
-        yield _exception(permit, f"The permit is an exception until {until}.", remedy)
+        exception = _exception(permit, f"The permit is an exception until {until}.", remedy)
+        yield replace(exception, action_command=_command("expire", permit))
 
 
 def _exception(permit: Parent, summary: str, remedy: str) -> Finding:

@@ -27,11 +27,12 @@ def rollout_findings(parent: Parent, targets: ListedTargets, now: datetime) -> I
     finding = partial(Finding, subject=parent, detail=ready.get("message", ""), command=f"copyhold plan {parent.argument}")
     updated = f"{progress.updated} of {progress.total} updated"
     idle_since = progress.position.healthy_since or changed_at(ready)
+    only = f" --change {progress.digests.rendered}" if progress.digests.rendered else ""
 
     if progress.phase is Phase.HALTED:
         places = targets.places(units=progress.health.unaccepted | progress.pending)
         halt = of_condition(parent, ready, Urgency.FAILED, f"copyhold explain {parent.argument}", places)
-        yield replace(halt, reason=Reason.ROLLOUT_HALTED, action=Action.RESUME)
+        yield replace(halt, reason=Reason.ROLLOUT_HALTED, action=Action.RESUME, action_command=command("resume", parent) + only)
     elif Requests.of(parent.annotations).paused:
         yield finding(
             urgency=Urgency.WAITING if progress.pending else Urgency.NOTE,
@@ -41,6 +42,7 @@ def rollout_findings(parent: Parent, targets: ListedTargets, now: datetime) -> I
             since=idle_since if progress.pending else None,
             places=targets.places(units=progress.pending),
             action=Action.RESUME,
+            action_command=command("resume", parent) + only,
         )
     elif progress.waiting_for == WaitingFor.PROMOTION:
         yield finding(
@@ -51,6 +53,7 @@ def rollout_findings(parent: Parent, targets: ListedTargets, now: datetime) -> I
             since=idle_since,
             places=targets.places(units=progress.pending),
             action=Action.PROMOTE,
+            action_command=command("promote", parent) + only,
         )
     elif progress.phase is Phase.PROGRESSING:
         yield from _running(parent, progress, targets, now)

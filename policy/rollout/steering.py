@@ -51,11 +51,7 @@ def promote(parent: Parent, *, full: bool = False, change: str | None = None) ->
     """Start the waiting stage, or end the interval. `full` skips all waiting. `change` is the only change to promote."""
     progress = _active_progress(parent)
     requests = Requests.of(parent.annotations)
-    if change not in (None, progress.digests.rendered):
-        review = f"review it with `{command('status', parent)}`, and pass its ID"
-        raise _refusal(
-            parent, f"nothing was promoted: the present change is {progress.digests.rendered}, not {change!r}: {review}"
-        )
+    _check_change(parent, change, "promoted")
     _check_not_halted(parent)
     if not progress.full_promotion:
         state = "the rollout is complete" if progress.phase is Phase.COMPLETE else "the last wave has started"
@@ -109,9 +105,13 @@ def pause(parent: Parent) -> Action:
     return Action("; ".join(filter(None, texts)), {PAUSE_ROLLOUT: "true"})
 
 
-def resume(parent: Parent) -> Action:
-    """End the pause, or else the halt. One command never ends both, because the user may not know of the halt."""
+def resume(parent: Parent, *, change: str | None = None) -> Action:
+    """End the pause, or else the halt. One command never ends both, because the user may not know of the halt.
+
+    `change` is the only change to resume.
+    """
     progress = stored_progress(parent)
+    _check_change(parent, change, "resumed")
     left = f"{_units(parent, len(progress.pending))} left to update{_next_stage(progress)}"
     waiting = left if progress.pending else "no wave is waiting"
     if Requests.of(parent.annotations).paused:
@@ -152,6 +152,12 @@ def obstacle(parent: Parent) -> str:
     if _is_observed(parent) and ready["status"] == "False" and ready["reason"] not in _NOT_BLOCKING:
         return f"the parent is blocked ({ready['reason']}): {ready['message']}"
     return ""
+
+
+def _check_change(parent: Parent, change: str | None, done: str) -> None:
+    if change is not None and change != (present := _active_progress(parent).digests.rendered):
+        review = f"review it with `{command('status', parent)}`, and pass its ID"
+        raise _refusal(parent, f"nothing was {done}: the present change is {present}, not {change!r}: {review}")
 
 
 def _check_not_halted(parent: Parent) -> None:

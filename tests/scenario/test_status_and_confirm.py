@@ -110,7 +110,8 @@ def test_the_commands_of_a_halt_and_a_manual_stage_show_the_change_and_do_not_sp
     waiting = user.finds(fleet.parent, "RolloutPromotionNeeded")
     assert f"{fleet.spaces[0]}/app" in user.run(waiting["command"], None)
     assert fleet.values() == "1 2"
-    user.run(waiting["detail"].split("`")[1])
+    assert waiting["actionCommand"].split()[-2] == "--change"
+    user.run(waiting["actionCommand"])
     fleet.reaches(phase="Complete")
     fleet.change(version("3", config_map("taken")))
     halt = user.finds(fleet.parent, "RolloutHalted")
@@ -118,6 +119,11 @@ def test_the_commands_of_a_halt_and_a_manual_stage_show_the_change_and_do_not_sp
     printed = user.run(f"status -n {fleet.spaces[0]}", 4)
     assert "".join(halt["summary"].split()) in "".join(printed.replace("|", "").split())
     assert not stage.read(fleet.parent)["metadata"]["annotations"].keys() - {PROMOTE_ROLLOUT}
+
+    reviewed = waiting["actionCommand"].replace("promote", "resume")
+    assert "the present change is" in user.run(reviewed, 1)
+    assert halt["actionCommand"].split()[:-1] == reviewed.split()[:-1]
+    assert "resumed in spite of" in user.run(halt["actionCommand"])
 
 
 def after_a_minute(stage, parent):

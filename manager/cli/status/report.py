@@ -126,4 +126,5 @@ def _document(finding: Finding) -> Manifest:
         "remedy": finding.remedy,
         "command": finding.command,
         "action": finding.action or "",
+        "actionCommand": finding.action_command,
     }

@@ -3,6 +3,7 @@
 import pytest
 
 from policy.findings.collect import findings
+from policy.findings.finding import Action
 from policy.inventory.writes import FAILED
 from tests.support.policy.findings import BROKEN, CASES, NOW, READY, items, permit, subject
 
@@ -43,6 +44,18 @@ def test_a_finding_offers_only_a_command_that_reads_or_asks_first(case):
     for finding in findings([CASES[case][0]], NOW):
         assert finding.command.startswith(reads + asks)
         assert "--yes" not in finding.command
+
+
+def test_each_rollout_action_and_each_advice_to_end_a_permit_has_its_command():
+    found = [finding for given, _ in CASES.values() for finding in findings([given], NOW)]
+    for finding in found:
+        if finding.action in (Action.PROMOTE, Action.RESUME):
+            assert finding.action_command.startswith(f"copyhold rollout {finding.action} {finding.subject.name}")
+        elif "copyhold permit expire" in finding.remedy:
+            assert finding.action_command == f"copyhold permit expire {finding.subject.name} -n {finding.subject.namespace}"
+        else:
+            assert not finding.action_command
+    assert {each.action_command.split()[2] for each in found if each.action_command} == {"promote", "resume", "expire"}
 
 
 def test_a_deleted_parent_names_the_finalizer_that_keeps_it():

@@ -62,6 +62,8 @@ BLOCKED = partial(parent, ready="False DependencyNotReady")
         (resume, CORDONED(PAUSED, PAUSE), {PAUSE_ROLLOUT: None}, "spec.cordoned"),
         (resume, parent(HALTED, PAUSE), {PAUSE_ROLLOUT: None}, "the halt remains: a second `copyhold rollout resume app`"),
         (resume, parent(HALTED), {RESUME_ROLLOUT: HALTED.token}, "in spite of 1 failed namespace (a)"),
+        (partial(resume, change="c1"), parent(HALTED), {RESUME_ROLLOUT: HALTED.token}, "resumed"),
+        (partial(resume, change="c1"), parent(PAUSED, PAUSE), {PAUSE_ROLLOUT: None}, "ended the pause"),
         (resume, parent(COMPLETE), {}, "neither paused nor halted"),
         (resume, parent(STAGE), {}, "run `copyhold rollout promote app`"),
     ],
@@ -90,6 +92,9 @@ def test_a_command_changes_only_its_annotation(command, state, annotations, says
         ((promote,), parent(COMPLETE), "is complete"),
         ((partial(promote, change="c0"), partial(full, change="")), parent(STAGE), "the present change is c1"),
         ((partial(full, change="c0"),), parent(COMPLETE), "the present change is c1"),
+        ((partial(resume, change="c0"),), parent(HALTED), "nothing was resumed: the present change is c1"),
+        ((partial(resume, change="c0"),), parent(PAUSED, PAUSE), "nothing was resumed: the present change is c1"),
+        ((partial(resume, change="c1"),), parent(PAUSED, PAUSE, generation=2), "has not observed"),
     ],
 )
 def test_a_command_that_cannot_act_names_the_remedy(commands, state, says):
