@@ -51,7 +51,7 @@ class Opened:
     clock: OffsetClock
     stack: AsyncExitStack
 
-    async def upgrade(self, observer: PermitObserver | None = None, charts: Charts | None = None) -> InProcess:
+    async def upgrade(self, observer: PermitObserver | None = None, charts: Charts | None = None, **flags: Any) -> InProcess:
         """Install today's CRDs and policies and start today's controller, as `copyhold up --data` does."""
         where = endpoint(self.cluster.url, self.cluster.ca, self.cluster.token)
         client = Client(where)
@@ -59,7 +59,7 @@ class Opened:
         await install(ApiCluster(client), namespace=SETTINGS.namespace, update=True, families=EVERY)
         webhook = LocalWebhook(SETTINGS.namespace, observer=observer or PermitObserver())
         # By default a target is pruned a second later, which would be after `changed` has looked.
-        options = SETTINGS.with_flags(patience=0.0)
+        options = SETTINGS.with_flags(patience=0.0, **flags)
         wiring = Wiring(where, options, clock=self.clock, webhook=webhook, charts=charts)
         controller = await self.stack.enter_async_context(in_process(wiring))
         await rest(controller)

@@ -64,7 +64,7 @@ def test_the_folder_has_both_forms_of_inventory_and_all_generations(recording: P
 
 
 @pytest.mark.e2e
-@pytest.mark.soak(but="0.5.0")
+@pytest.mark.soak(but="0.6.0")
 async def test_stored_permits_verify_and_continue(opened: Opened) -> None:
     controller, api = await opened.upgrade(), opened.api
 

@@ -69,6 +69,9 @@ def test_everything_that_a_release_offered_is_still_offered(recording: Path) -> 
         ("0.5.0/surface.txt", 2361),
         ("0.5.0/vocabulary.txt", 436),
         ("0.5.0/json.txt", 926),
+        ("0.6.0/surface.txt", 2458),
+        ("0.6.0/vocabulary.txt", 463),
+        ("0.6.0/json.txt", 940),
     ],
 )
 def test_released_list_cannot_be_shortened(file: str, lines: int) -> None:

@@ -77,7 +77,7 @@ def test_the_folder_has_the_targets_of_every_instance(recording, tmp_path):
 
 
 @pytest.mark.e2e
-@pytest.mark.soak(but="0.5.0")
+@pytest.mark.soak(but="0.6.0")
 @pytest.mark.usefixtures("repository")
 async def test_an_upgrade_and_a_restart_change_no_target(recording, tmp_path, helm, monkeypatch):
     """The chart prints the version of Kubernetes, so the cluster keeps the recorded one."""

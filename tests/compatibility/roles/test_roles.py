@@ -75,7 +75,9 @@ def test_the_folder_has_each_form_of_role_and_an_active_exception(recording, tmp
         roles = roles_in(stored, start)
         bindings = [each["metadata"] for each in roles if each["kind"] == "RoleBinding"]
         assert {each["namespace"] for each in bindings if ":prune-" in each["name"]} == {"solar-dev", "solar-prod"}
-        assert sum("copyhold.dev/role-namespaces" in each["metadata"].get("annotations", {}) for each in roles) == 1
+        is_listed = start == "baseline" and recording.parent.name != "0.5.0"  # the form of a cluster-scoped parent since 0.6.0
+        root = "copyhold.dev/roles" if is_listed else "copyhold.dev/role-namespaces"
+        assert sum(root in each["metadata"].get("annotations", {}) for each in roles) == 1
     assert "bind" in {verb for each in roles_in(stored, "baseline") for rule in each.get("rules") or () for verb in rule["verbs"]}
     assert all(roles_in(stored, start) for start in COMMANDS)
     assert by_name[name(permit(EXCEPTION))]["status"]["phase"] == "Active"

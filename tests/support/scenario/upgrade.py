@@ -1,6 +1,7 @@
 """Opens the data folder of a release with today's controller."""
 
 from contextlib import contextmanager
+from functools import partial
 from time import monotonic
 
 from anyio.from_thread import start_blocking_portal
@@ -16,9 +17,9 @@ from tests.support.stage import config_map
 class Upgraded:
     """An opened folder and today's controller, which run in another thread. `changed` is what the upgrade alone has changed."""
 
-    def __init__(self, opened, portal):
+    def __init__(self, opened, portal, **flags):
         self.opened, self.api, self.call = opened, opened.api, portal.call
-        self.controller = self.call(opened.upgrade)
+        self.controller = self.call(partial(opened.upgrade, **flags))
         self.changed = opened.changed()
         self._minutes = 0
         self._recorded_at = monotonic()  # moves back as the clock is advanced
@@ -44,7 +45,7 @@ class Upgraded:
 
 
 @contextmanager
-def upgrade(recording, folder):
-    """Open the recording, and start the controller."""
+def upgrade(recording, folder, **flags):
+    """Open the recording, and start the controller. The keywords are those of ControllerSettings."""
     with start_blocking_portal() as portal, portal.wrap_async_context_manager(open_archive(recording, folder)) as opened:
-        yield Upgraded(opened, portal)
+        yield Upgraded(opened, portal, **flags)

@@ -1,0 +1,1 @@
+"""An offer, deletions that wait for a confirmation, and an exception, as a release has stored them."""
