@@ -331,6 +331,9 @@ class Intent:
     gate: Gate | None = None  # targets are wanted only while the gate is open (`policy.plan.gate`)
     family: Family = Family.NATIVE
     rollout: Rollout | None = None
+    # A cluster-scoped instance cannot name namespaces. These say which `kube-*` namespaces of its scope it serves.
+    listed_namespaces: frozenset[str] = frozenset()  # the keys of `status.deployedNamespaces`, which it keeps serving
+    adds_system_namespaces: bool = False  # whether it also serves the others
 
     @property
     def instance(self) -> Instance | None:

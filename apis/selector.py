@@ -47,6 +47,11 @@ class Selector:
         return all(requirement.matches(labels) for requirement in self.requirements)
 
     @property
+    def is_positive(self) -> bool:
+        """Whether it requires a label, unlike an empty selector, `NotIn` and `DoesNotExist`."""
+        return not self.matches({})
+
+    @property
     def keys(self) -> frozenset[str]:
         """The label keys that the selector uses."""
         return frozenset(requirement.key for requirement in self.requirements)

@@ -201,7 +201,7 @@ def select(intent: Intent, world: Tenancy, *, reserved: frozenset[str] = frozens
     """The units of a scope.
 
     No scope includes a `reserved` namespace: the controller's, and that of the platform's ServiceAccounts. A `kube-*` namespace
-    is a unit only if a group of a GlobalTenantResource names it exactly.
+    is a unit only if a group of a GlobalTenantResource names it exactly, or if a cluster-scoped instance keeps or adds it.
     Raises Blocked(NoTenant) for a TenantResource in a namespace without a tenant, Unavailable if the parent's namespace is not
     cached yet, and Blocked(TenantsUnknown) if the scope needs Tenants that cannot be listed.
     """
@@ -308,6 +308,8 @@ def _is_open(intent: Intent, world: Tenancy, name: str, reserved: frozenset[str]
 
 def needs_exact_name(intent: Intent, world: Tenancy, name: str) -> bool:
     """Whether a group must name a namespace to serve it. Template instances cannot do that, so the preset spares them."""
+    if intent.adds_system_namespaces or name in intent.listed_namespaces:
+        return False
     return name.startswith(SYSTEM_PREFIX) or (intent.family is Family.NATIVE and world.preset_reserves(name))
 
 

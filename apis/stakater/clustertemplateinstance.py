@@ -1,6 +1,9 @@
 """ClusterTemplateInstance: a Template rendered into every namespace that a selector matches."""
 
+from dataclasses import replace
+
 from apis.intent import Family, Intent, Scope, ScopeKind
+from apis.kind import UNOBSERVED
 from apis.meta import Manifest
 from apis.optional_kinds import V1_CLUSTER_INSTANCE
 from apis.selector import Requirement, Selector
@@ -14,6 +17,9 @@ _ANY = "kubernetes.io/metadata.name"
 NOTHING = Selector((Requirement(_ANY, "Exists"), Requirement(_ANY, "DoesNotExist")))
 """Matches no namespace. As elsewhere in Kubernetes, a missing selector selects nothing."""
 
+ADDS_SYSTEM_NAMESPACES = "addsSystemNamespaces"
+"""The status field that stores `Intent.adds_system_namespaces` for the observed generation."""
+
 
 class ClusterTemplateInstanceSpec(InstanceSpec):
     """The Template to render, its parameter values, and the namespaces to render it into."""
@@ -22,7 +28,7 @@ class ClusterTemplateInstanceSpec(InstanceSpec):
     """The name of the Template."""
     selector: LabelSelector | None = None
     """Selects namespaces by label. If omitted, none are selected. `{}` selects all namespaces except the
-    `kube-*` namespaces and the controller's own."""
+    controller's own. A `kube-*` namespace is added only if the selector has `matchLabels`, `In` or `Exists`."""
 
 
 class ClusterTemplateInstance(Published):
@@ -38,7 +44,18 @@ class ClusterTemplateInstance(Published):
         selected = NOTHING if self.spec.selector is None else self.spec.selector.lower()
         title = f"{manifest['kind']} {manifest['metadata'].get('name')}"
         scope = Scope(ScopeKind.ALL_NAMESPACES, namespaces=selected)
-        return self.spec.lowered(title, group, family, self.spec.template or "", scope)
+        return replace(
+            self.spec.lowered(title, group, family, self.spec.template or "", scope),
+            listed_namespaces=frozenset((manifest.get("status") or {}).get("deployedNamespaces") or ()),
+            adds_system_namespaces=selected.is_positive and _may_add_system_namespaces(manifest),
+        )
+
+
+def _may_add_system_namespaces(manifest: Manifest) -> bool:
+    """It is decided once for each generation, so that only an edit can widen the scope."""
+    status = manifest.get("status") or {}
+    is_decided = status.get("observedGeneration", UNOBSERVED) == manifest["metadata"].get("generation")
+    return not is_decided or bool(status.get(ADDS_SYSTEM_NAMESPACES))
 
 
 def lower(instance: ClusterTemplateInstance, manifest: Manifest) -> Intent:

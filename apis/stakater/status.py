@@ -93,3 +93,5 @@ class ClusterInstanceStatus(Remembered):
     """A digest of the copied Secrets and ConfigMaps."""
     namespace_count: int | None = None
     """The number of namespaces that match the selector."""
+    adds_system_namespaces: bool | None = None
+    """Whether the instance also serves the matching `kube-*` namespaces that `deployedNamespaces` does not list yet."""

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import TypedDict
 
-from apis.intent import Family, Intent, Scope, ScopeKind
+from apis.intent import Intent, Scope, ScopeKind
 from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.parts import ANY_UNIT, part
@@ -243,8 +243,7 @@ class Triggers:
         """Whether the status may have to change, although the changed namespaces and Tenants are not units of the parent."""
         if state.last_plan.hints.unmatched and not intent.scope.home:
             return True
-        by_namespace = intent.family is Family.NATIVE and intent.scope.kind in BY_NAMESPACE
-        if not by_namespace:
+        if intent.scope.kind not in BY_NAMESPACE:
             return False
         reserved = (name for name in change.namespaces if change.now.reserves(name, self.reserved))
         return any(in_scope(intent, change.before, name) or in_scope(intent, change.now, name) for name in reserved)

@@ -68,8 +68,12 @@ def _reservation(intent: Intent, world: Tenancy, place: str, group: Group, names
     is_own_scope = intent.scope.kind == ScopeKind.ALL_NAMESPACES and intent.scope.home
     if is_own_scope or not needs_exact_name(intent, world, namespace):
         return ""
-    if intent.scope.home or intent.instance is not None:
+    if intent.scope.home:
         return "the namespace is reserved, so only a GlobalTenantResource can serve it"
+    if intent.instance is not None:
+        is_positive = (intent.scope.namespaces or _NO_SELECTOR).is_positive
+        cause = "the next edit of spec adds it" if is_positive else "spec.selector has no matchLabels, In or Exists"
+        return f"the namespace is reserved, and {cause}"
     is_named = namespace in exact_names(group)
     return "" if is_named else f"the namespace is reserved, and {place}.namespaceNames.include lacks its exact name"
 

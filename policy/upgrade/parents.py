@@ -15,7 +15,7 @@ from apis.record import Record
 from apis.seen import KeptGeneration
 from policy.kube.conditions import ready_of
 from policy.kube.contents import has_data
-from policy.tenancy import SYSTEM_PREFIX, Tenancy, exact_names, is_outside
+from policy.tenancy import SYSTEM_PREFIX, Tenancy, exact_names, in_scope, is_outside
 
 LEFT = "its namespace or Tenant had left before the upgrade"
 
@@ -110,3 +110,12 @@ def closed_namespaces(intent: Intent, served: Container[str]) -> set[str]:
     """
     named = set[str]().union(*map(exact_names, intent.groups))
     return {name for name in named if name.startswith(SYSTEM_PREFIX) and name not in served}
+
+
+def closed_system_namespaces(intent: Intent, world: Tenancy, reserved: frozenset[str]) -> list[str]:
+    """The `kube-*` namespaces that the next edit adds to a cluster-scoped instance, because releases up to 0.6.0 served none."""
+    selector = intent.scope.namespaces
+    if selector is None or not selector.is_positive or intent.adds_system_namespaces:
+        return []
+    unlisted = (name for name in world.reserved(reserved) if name not in reserved and name not in intent.listed_namespaces)
+    return [name for name in unlisted if name.startswith(SYSTEM_PREFIX) and in_scope(intent, world, name)]

@@ -19,7 +19,7 @@ from policy.plan.messages.failures import some
 from policy.plan.messages.hints import health_hints, missing_source_hints, source_hints
 from policy.rbac.prune_roles import describe_wait
 from policy.removal.access import describe_revocations
-from policy.upgrade.parents import closed_namespaces, stays_closed
+from policy.upgrade.parents import closed_namespaces, closed_system_namespaces, stays_closed
 
 
 async def save_status(
@@ -81,11 +81,15 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
         found.append((Reason.NAMESPACES_LEFT_OUT, listing(left_out)))
     if missing := missing_source_hints(chain.from_iterable(state.last_plan.findings.values())):
         found.append((Reason.SOURCE_MISSING, listing(missing)))
+    plan_ctx = ctx.scheduler.plan_context(state.parent)
     with suppress(Invalid):  # Ready reports it, and only an edit corrects it
         if stays_closed(state.parent) and (closed := closed_namespaces(state.parent.intent(), state.records.units)):
             message = f"as in release 0.1.0, nothing is applied to {', '.join(sorted(closed))}: the next edit of spec applies it"
             found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless you add these names to namespaceNames.exclude"))
-    plan_ctx = ctx.scheduler.plan_context(state.parent)
+        instance = state.parent.intent() if state.parent.template else None
+        if instance and (later := closed_system_namespaces(instance, plan_ctx.tenancy, plan_ctx.reserved)):
+            message = f"as before the upgrade, nothing is applied to {some(later)}: the next edit of spec applies it"
+            found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless spec.selector excludes these namespaces"))
     if exposed := exposure(state.parent, plan_ctx.tenancy.owner):
         found.append((Reason.ACCOUNT_EXPOSED, exposed))
     if roles := plan_ctx.deleted_roles(state.parent):

@@ -5,6 +5,7 @@ the time of the last apply, and Ready contains no duration, so that a reconcile 
 """
 
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import field, replace
 from typing import Any
 
@@ -12,6 +13,7 @@ from apis.meta import Key, Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from apis.record import SHARED, Record
+from apis.stakater.clustertemplateinstance import ADDS_SYSTEM_NAMESPACES
 from apis.values import value_class
 from manager.reconcile.rendering.rendered import MappedObject, RenderedInstance
 from manager.reconcile.reporting.status import StatusInput, condition, conditions, failed_to, heirs, line
@@ -135,6 +137,9 @@ def _cluster_scoped_status(seen: _Findings) -> Manifest:
         "namespaceCount": len(spaces),
         **_all_mapped(seen, spaces),
     }
+    with suppress(Invalid):  # Ready reports it, and only an edit corrects it
+        if standing.parent.intent().adds_system_namespaces:
+            status[ADDS_SYSTEM_NAMESPACES] = True
     template = next((made.template for made in standing.instances.values()), None)
     if template is not None:
         resources = template.get("resources") or {}

@@ -205,16 +205,13 @@ def test_v1_cannot_write_to_reserved_namespaces(stage: TemplateStage) -> None:
     assert "metadata.namespace is kube-system" in said["message"]
     name = stage.name("seized")
     selector = {
-        "matchExpressions": [
-            {"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["kube-system", "copyhold-system", stage.home]}
-        ]
+        "matchExpressions": [{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["copyhold-system", stage.home]}]
     }
     many = stage.cluster_instance("many", stage.template("many", config_map(name)), selector)
     stage.there(config(name, stage.home))
     live = stage.becomes(many, lambda found: (found.get("status") or {}).get("deployedNamespaces", {}).keys() == {stage.home})
     assert live["status"]["namespaceCount"] == 1
-    for place in ("kube-system", "copyhold-system"):
-        stage.api.get(config(name, place)).expect(404)
+    stage.api.get(config(name, "copyhold-system")).expect(404)
 
 
 def test_names_of_253_characters_work(stage: TemplateStage) -> None:

@@ -61,7 +61,7 @@ spec:
                 type: string
               selector:
                 description: Selects namespaces by label. If omitted, none are selected. `{}` selects all namespaces except
-                  the `kube-*` namespaces and the controller's own.
+                  the controller's own. A `kube-*` namespace is added only if the selector has `matchLabels`, `In` or `Exists`.
                 type: object
                 properties:
                   matchLabels:
@@ -266,6 +266,10 @@ spec:
                 description: The number of namespaces that match the selector.
                 type: integer
                 format: int64
+              addsSystemNamespaces:
+                description: Whether the instance also serves the matching `kube-*` namespaces that `deployedNamespaces` does
+                  not list yet.
+                type: boolean
             default:
               observedGeneration: -1
     subresources:
