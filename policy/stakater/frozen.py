@@ -5,7 +5,9 @@ from collections.abc import Collection, Iterable, Mapping
 from apis.intent import Family, Intent
 from apis.kind import Parent
 from apis.meta import Manifest
-from policy.tenancy import terminating
+from apis.problems import Invalid
+from apis.reasons import Reason
+from policy.tenancy import Tenancy, in_scope, terminating
 
 DEPLOYED = "Deployed"
 """The v1 status of a namespace in which all targets are applied."""
@@ -58,6 +60,21 @@ def deployed_by_template_operator(parent: Parent) -> frozenset[str]:
     """The namespaces of a cluster-scoped instance that only Template Operator has deployed to. Its entries have no UID."""
     entries = (parent.status.get("deployedNamespaces") or {}) if not parent.kind.namespaced else {}
     return frozenset(name for name, one in entries.items() if one.get("status") == DEPLOYED and not one.get("uid"))
+
+
+def left_by_template_operator(parent: Parent, intent: Intent, world: Tenancy) -> list[str]:
+    """The namespaces in which Template Operator's objects are pruned, because they do not match the selector.
+
+    Only the user's selector may cause that, and no rule of Copyhold: a reserved namespace that matches keeps its objects.
+    Raises Invalid if the selector is missing, because Template Operator does not document what that selects.
+    """
+    deployed = deployed_by_template_operator(parent)
+    left = deselected(deployed, {name for name in deployed if in_scope(intent, world, name)}, world.namespaces)
+    if left and parent.object["spec"].get("selector") is None:
+        fault = f"a missing selector selects nothing, but Template Operator has deployed to namespaces such as {left[0]}"
+        remedy = "set spec.selector, to {} for all namespaces; Copyhold then deletes the objects in those that do not match"
+        raise Invalid(Reason.INVALID, f"{parent}: {fault}: {remedy}")
+    return left
 
 
 def deselected(deployed: Iterable[str], units: Collection[str], spaces: Mapping[str, Manifest]) -> list[str]:

@@ -48,10 +48,10 @@ class Planned:
 
 
 def planned(kubeconfig: str, parent: Manifest, *files: Manifest, tenants: TenantSource | None = None, **options: Any) -> Planned:
-    """The plan of a parent after these manifests are applied. The other options are those of PlanSources."""
+    """The plan of a parent after these manifests are applied. Options: `template_account`, and those of PlanSources."""
     path = Path(kubeconfig).with_name("planned.yaml")
     path.write_text(yaml.safe_dump_all(files))
-    controller = assumed_settings().with_flags(tenants=tenants)
+    controller = assumed_settings().with_flags(tenants=tenants, template_account=options.pop("template_account", None))
     sources = PlanSources(kubeconfig=kubeconfig, controller=controller, paths=(str(path),) if files else (), **options)
     omissions: list[Omission] = []
 

@@ -36,6 +36,7 @@ from manager.reconcile.rendering.sources import Reads, Source
 from manager.reconcile.rollouts.survey import Survey
 from manager.reconcile.state import pruned_of
 from policy.kube.contents import has_data, is_binding
+from policy.plan.messages.failures import some
 from policy.plan.messages.hints import source_hints
 from policy.plan.messages.platform_namespaces import platform_warnings
 from policy.plan.ownership.takeovers import describe_notes
@@ -43,6 +44,7 @@ from policy.plan.producers.departure import departures
 from policy.removal.data_warnings import data_warnings
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.workloads import planned_interval_warnings
+from policy.stakater.frozen import left_by_template_operator
 from policy.stakater.v1deletion import leave
 
 COLLECTED = "by the garbage collector, after its owner is deleted"
@@ -99,6 +101,8 @@ class ParentPlan:
         try:
             self._notes += unknown_template_fields(parent, self._foresight.cache)
             unready = await _check(plan_ctx, self._foresight.cache, parent)
+            if left := left_by_template_operator(parent, parent.intent(), plan_ctx.tenancy):
+                self._notes.append(f"deletes the objects that Template Operator has created in {some(left)}")
             proposal = await self._propose(prediction, reads)
         except Problem as problem:
             return await self._despite(problem, prediction)

@@ -18,8 +18,7 @@ from manager.reconcile.context import ReconcileContext
 from manager.reconcile.state import ParentState
 from policy.account import account
 from policy.ssa.ownership import controller_of
-from policy.stakater.frozen import deployed_by_template_operator, deselected
-from policy.tenancy import select
+from policy.stakater.frozen import left_by_template_operator
 
 log = structlog.get_logger("copyhold")
 
@@ -36,12 +35,8 @@ async def adopt(ctx: ReconcileContext, state: ParentState) -> None:
     so that the status keeps the namespaces that must still be searched.
     """
     parent, plan_ctx = state.parent, ctx.scheduler.plan_context(state.parent)
-    deployed = deployed_by_template_operator(parent)
-    if not deployed:
-        return
     intent = parent.intent()
-    units = select(intent, plan_ctx.tenancy, reserved=plan_ctx.reserved).units.keys()
-    left = deselected(deployed, units, plan_ctx.tenancy.namespaces)
+    left = left_by_template_operator(parent, intent, plan_ctx.tenancy)
     if not left:
         return
     identity = account(intent, parent.namespace, plan_ctx.accounts)
