@@ -6,7 +6,7 @@ from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from apis.meta import MANAGED, Ref
+from apis.meta import LEFT_BEHIND, MANAGED, Ref
 from manager.cli.common import connect
 from manager.client.inspect.plan import Planner, plan
 from manager.dryrun.deletions import without_objects
@@ -19,6 +19,7 @@ from manager.render.coercion import Schemas
 from policy.account import Accounts
 from policy.settings import assumed_settings
 from policy.ssa.payload import SERVER_SET
+from policy.tenancy import labels_of
 from tests.support.rendering import Shared
 from tests.support.stage import VERSION
 
@@ -31,6 +32,7 @@ class Oracle:
     def __init__(self, stage, clock, kinds):
         self._stage, self._clock, self._kinds = stage, clock, kinds
         self._run = stage.stack.enter_context(asyncio.Runner()).run
+        self.settings = assumed_settings()
         self._reports = None
         self._before = {}
         self._given = set()  # the objects that the step itself writes
@@ -76,7 +78,7 @@ class Oracle:
             reader,
             self._renderer,
             self._schemas,
-            replace(assumed_settings(), accounts=Accounts(self._stage.account)),
+            replace(self.settings, accounts=Accounts(self._stage.account)),
             DryRun(self._cluster),
             now,
         )
@@ -89,7 +91,7 @@ class Oracle:
             return
         after = self._objects()
         versions = (*self._before.items(), *after.items())
-        keys = {key for key, item in versions if MANAGED in item["metadata"].get("labels", ())} - self._given
+        keys = {key for key, item in versions if labels_of(item).keys() & {MANAGED, LEFT_BEHIND} == {MANAGED}} - self._given
         happened = {(key, event) for key in keys for event in _events(self._before.get(key), after.get(key))}
         certain, possible = set(), set()
         for target in (target for report in reports for target in report.targets):

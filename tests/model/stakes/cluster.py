@@ -1,6 +1,6 @@
 """Performs the steps of a history through the API, and takes snapshots."""
 
-from apis.meta import CONFIRM_PRUNE, RESUME_ROLLOUT
+from apis.meta import CONFIRM_PRUNE, LEFT_BEHIND, RESUME_ROLLOUT
 from tests.model.cluster import TENANT_LABEL
 from tests.model.stakes.manifests import SOURCE, VERSIONS, reference, spec
 from tests.model.stakes.snapshot import Object, Report, Snapshot
@@ -108,15 +108,17 @@ class Cluster:
         if terminating and finalizers == [CLAIM_PROTECTION]:  # the test servers do not run the controller that removes it
             self._remove_finalizers([Key(space, name)])
         managers = {entry["manager"].rpartition("/")[2] for entry in metadata.get("managedFields", ())}
+        is_left = LEFT_BEHIND in metadata.get("labels", ())
         volumes = item["spec"]["template"]["spec"].get("volumes", ()) if stem(name) == "app" else ()
         snapshot.objects[Key(space, name)] = Object(
             uid=metadata["uid"],
-            owners=frozenset(word for uid, word in self._parents.items() if uid in managers),
+            owners=frozenset(word for uid, word in self._parents.items() if uid in managers and not is_left),
             terminating=terminating,
             pinned=PIN in finalizers,
             people=frozenset(subject["name"] for subject in item.get("subjects") or () if subject["name"] in PEOPLE),
             mounts=frozenset(volume["name"] for volume in volumes),
             role=item.get("roleRef", {}).get("name", ""),
+            is_left=is_left,
         )
 
     def _apply(self, word, parent):

@@ -60,8 +60,10 @@ class DataRule:
 
     def _lacks_confirmation(self, word, key):
         ledger = self._ledger
-        ends_with_namespace = word == LOCAL and HOME in ledger.world.destroyed and stem(key.name) == "team"
-        return "confirm" in ledger.policy(word, key) and not ledger.entry(word, key).confirmed and not ends_with_namespace
+        world = ledger.world
+        cannot_wait = (word == LOCAL and HOME in world.destroyed) or (world.leaves_data and world.parents[word].deleted)
+        ends_access = cannot_wait and stem(key.name) == "team"
+        return "confirm" in ledger.policy(word, key) and not ledger.entry(word, key).confirmed and not ends_access
 
     def _may_return(self, word, key):
         ledger = self._ledger
@@ -76,7 +78,9 @@ class DataRule:
         ledger = self._ledger
         box = Key(BOX, BOX)
         confirmed = any(ledger.entry(word, box).confirmed for word in ledger.previous.objects[box].owners)
-        if not found.owners and key.is_data:
+        if found.is_left and not confirmed:
+            yield "nobody has confirmed that"
+        elif not found.owners and not found.is_left and key.is_data:
             yield "it was orphaned"
         for word in sorted(found.owners):
             policy = ledger.policy(word, key)

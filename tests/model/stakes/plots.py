@@ -18,6 +18,9 @@ PLOTS = {
     "a Tenant is missing briefly": "leave n3 + leave n4 + add a claim 1 default; vanish tenant + pass 6 + appear tenant",
     "the name of a claim has a typo": "add a claim 1 default + add a config 1 default; rename a claim claim2",
     "each deletion needs a confirmation": "add a claim 1 confirm; leave n2; confirm a; delete a",
+    "a deleted parent leaves its data": "leaving + add a claim 1 confirm + add a team ann confirm; delete a",
+    "a waiting parent leaves its Namespace": "add p box 1 default + add p claim 1 confirm; delete p; leaving",
+    "a Namespace contains data that was left": "leaving + add p box 1 default + add q claim 1 confirm; delete q; drop p box",
     "a template with a claim fails": "add a claim 1 wait; policy a claim broken; leave n2",
     # Access.
     "a binding is removed with a bad image": "add a team ann default + add a app 1 default; drop a team + set a app bad",

@@ -14,6 +14,7 @@ class Object(NamedTuple):
     people: frozenset
     mounts: frozenset
     role: str = ""
+    is_left: bool = False  # a deleted parent has left it behind, so it has no owner
 
 
 class Report(NamedTuple):

@@ -245,3 +245,10 @@ def _pass(world, seconds):
 @_step
 def _stop(world):
     """Stop the controller. It starts again before any time passes."""
+
+
+@_step
+def _leaving(world):
+    """Restart the controller with `--leave-unconfirmed-data`."""
+    need(not world.leaves_data)
+    world.leaves_data = True
