@@ -233,7 +233,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         return self._outdated[key][1]
 
     async def _release(self, key: Key, owner: Key, metadata: Manifest) -> None:
-        """Let a deleted role end as soon as it may. Releases 0.5.0 and 0.6.0 have added the finalizer to every role."""
+        """Let a deleted role end as soon as it may. Only a prune role may wait, whichever has the finalizer."""
         resource = RBAC_RESOURCES[key.kind]
         if FINALIZER not in (metadata.get("finalizers") or ()):
             if key.kind == "Role":  # it still grants its rules, and a tenant can add a finalizer

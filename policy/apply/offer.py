@@ -180,7 +180,7 @@ def repeated(offer: Offer, template: Parent | None, binder: Parent | None, *, re
     earlier = _named_namespaces(template) if offer.namespaces else ()
     same = offer_template(replace(offer, namespaces=earlier or offer.namespaces))
     wanted, stored = (TEMPLATE.parse(each.object).spec.model_dump(by_alias=True) for each in (same, template))
-    stored["failSafe"] = bool(stored["failSafe"])  # release 0.6.0 omitted a false value
+    stored["failSafe"] = bool(stored["failSafe"])  # an omitted value means false
     if different := [f"spec.{name}" for name in wanted if wanted[name] != stored[name]]:
         remedy = "add --name to keep both, or add --replace, which withdraws it from the namespaces and people that you leave out"
         raise Invalid(Reason.INVALID, f"{template} exists with other options ({', '.join(different)}): {remedy}")

@@ -66,12 +66,13 @@ class Opened:
         return controller
 
     def changed(self) -> list[str]:
-        """The stored objects whose content differs now, and the targets that grant new access.
+        """The stored objects that are deleted or differ now, and the targets that grant new access.
 
         An upgrade may add status fields and reword conditions.
         """
         kept = [each for each in self.stored if not each["apiVersion"].startswith(INSTALLED) and not _is_address(each)]
-        changed = [name(each) for each in kept if not _same(each, self.api.get(each).expect(200).body)]
+        replies = ((each, self.api.get(each).expect(200, 404)) for each in kept)
+        changed = [name(each) for each, reply in replies if reply.status == 404 or not _same(each, reply.body)]
         for kind in ("Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"):
             live = self.api.list(f"{RBAC}/v1", kind, labelSelector="copyhold.dev/managed").expect(200).body["items"]
             changed += sorted({name(each | {"kind": kind}) for each in live} - set(map(name, kept)))

@@ -41,6 +41,20 @@ def test_a_tool_is_recognised_by_its_field_manager(manager, tool):
     assert deploying_tool({"metadata": {"managedFields": [{"manager": manager, "operation": "Update"}]}}) == tool
 
 
+@pytest.mark.parametrize(
+    ("labels", "annotations", "tool"),
+    [
+        ({}, {"meta.helm.sh/release-name": "shop"}, "Helm"),
+        ({"helm.toolkit.fluxcd.io/name": "shop"}, {"meta.helm.sh/release-name": "shop"}, "Flux"),
+        ({"kustomize.toolkit.fluxcd.io/name": "shop"}, {}, "Flux"),
+        ({"app.kubernetes.io/managed-by": "Helm"}, {"helm.sh/resource-policy": "keep"}, ""),
+    ],
+)
+def test_a_tool_is_recognised_by_the_keys_that_it_sets(labels, annotations, tool):
+    metadata = {"labels": labels, "annotations": annotations, "managedFields": [{"manager": "terraform", "operation": "Update"}]}
+    assert deploying_tool({"metadata": metadata}) == tool
+
+
 @pytest.mark.parametrize(("annotations", "tool"), [({}, ""), ({"meta.helm.sh/release-name": "shop"}, "Helm")])
 def test_helm_manages_only_a_namespace_of_a_release(annotations, tool):
     metadata = {"annotations": annotations, "managedFields": [{"manager": "helm", "operation": "Update"}]}

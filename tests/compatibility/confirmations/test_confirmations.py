@@ -74,6 +74,8 @@ def test_the_folder_has_waiting_parents_with_their_roles_an_offer_and_an_active_
 def test_the_data_waits_through_the_upgrade_until_the_recorded_digest_confirms_it(upgraded):
     api = upgraded.api
     assert not upgraded.written(upgraded.opened.targets())
+    ending = {name(each) for each in roles_in(upgraded.opened.stored, "removed") if ":prune-" not in name(each)}
+    assert {each for each in upgraded.changed if not each.startswith("GlobalTenantResource")} <= ending
     for hours, minutes in ((0, 0), (0, 2), (0, 15), (12, 0)):
         upgraded.at(hours, minutes)
         assert keeps_data(upgraded, *PARENTS)
@@ -97,6 +99,18 @@ def test_the_command_confirms_the_deletions_of_each_parent(upgraded):
         digest = re.search(r"digest (\w+)", run(upgraded.opened.kubeconfig, "confirm", f"gtr/{start}", "--dry-run"))[1]
         run(upgraded.opened.kubeconfig, "confirm", f"gtr/{start}", "--digest", digest)
         loses_data(upgraded.api, start)
+
+
+@pytest.mark.e2e
+def test_a_waiting_parent_leaves_its_data_behind_under_the_new_setting(recording, tmp_path):
+    with upgrade(recording, tmp_path, confirm_data_deletion=True, leave_unconfirmed_data=True) as upgraded:
+        for start in ("deleted", "removed"):
+            eventually(lambda start=start: upgraded.api.get(parent(start)).expect(404))
+        upgraded.at(12)
+        assert keeps_data(upgraded, *PARENTS)
+        run(upgraded.opened.kubeconfig, "confirm", "gtr/removed")
+        loses_data(upgraded.api, "removed")
+        assert keeps_data(upgraded, "edited", "deleted")
 
 
 @pytest.mark.e2e

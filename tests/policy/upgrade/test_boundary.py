@@ -44,6 +44,7 @@ EXCEPTIONS = {
     "manager/permits/snapshot/secrets.py": "digests without a key are signed, so they cannot be converted",
     "policy/ssa/masking.py": "computes these digests",
     "policy/apply/copy_parent.py": "the former default ServiceAccount of `copy`",
+    "policy/rbac/generated.py": "the former label of generated objects, which needs the rules for their names",
     "policy/rbac/root_binding.py": "the former layouts of generated roles",
     "policy/rollout/history.py": "the cause of a change is unknown without `declared`",
     "policy/ssa/writers.py": "`role_of` needs the field sets of `policy.ssa`, which is a higher layer",

@@ -108,6 +108,27 @@ def test_an_exported_offer_serves_the_on_call_group_in_a_later_namespace(permits
     eventually(lambda: terminal.may_edit("carol"))
 
 
+@pytest.mark.e2e
+@pytest.mark.essential(only="auto")
+@pytest.mark.parametrize(("field", "words"), [("auto", ""), ("autoIf", "--to devs --approvers sre")], ids=["auto", "autoIf"])
+def test_a_commit_removes_the_automatic_approval_that_the_command_has_written(permits, terminal, field, words):
+    """Argo CD renames the entry of a client-side apply before its first server-side apply, and shares any other fields."""
+    api, line = permits.stage.api, f"-n {terminal.shop} --auto oncall {words}"
+    for _ in range(2):
+        terminal.offer(f"{line} --yes")
+    terminal.offer(f"{line} --export")
+    (exported,) = (each for each in yaml.safe_load_all(terminal.result.stdout) if each["kind"] == terminal.template["kind"])
+    assert (exported["spec"]["failSafe"], exported["spec"]["approvals"]["auto"]) == (False, field == "auto")
+
+    argo = {"manager": "argocd-controller", "operation": "Apply"}
+    entries = permits.stage.read(exported)["metadata"]["managedFields"]
+    migrated = [each | argo if each["manager"] == "kubectl-client-side-apply" else each for each in entries]
+    api.merge_patch(exported, {"metadata": {"managedFields": migrated}}).expect(200)
+    api.apply(exported, manager=argo["manager"], force=True).expect(200)
+    del exported["spec"]["approvals"][field]
+    assert not api.apply(exported, manager=argo["manager"], force=True).expect(200).body["spec"]["approvals"].get(field)
+
+
 def test_a_second_run_adds_a_namespace_and_a_replacement_withdraws_people(permits, terminal):
     stage, shop, mill = permits.stage, terminal.shop, permits.stage.namespace("mill")
 
