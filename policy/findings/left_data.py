@@ -12,12 +12,13 @@ from policy.removal.left_data import LeftObject
 _LISTED = 50
 
 
-def left_findings(objects: Iterable[LeftObject], namespace: str = "") -> Iterator[Finding]:
+def left_findings(objects: Iterable[LeftObject], namespace: str, *, is_complete: bool) -> Iterator[Finding]:
     """One finding for each name of a parent. With a `namespace`, the objects are only those in it."""
     by_parent: dict[Key, list[LeftObject]] = {}
     for each in sorted(objects, key=lambda each: each.key):
         by_parent.setdefault(each.parent.ref.key, []).append(each)
 
+    least = "" if is_complete and not namespace else "at least "
     for left in by_parent.values():
         parent = left[0].parent
         place = f" -n {namespace}" if namespace not in ("", parent.namespace) else ""
@@ -26,10 +27,10 @@ def left_findings(objects: Iterable[LeftObject], namespace: str = "") -> Iterato
             subject=parent,
             urgency=Urgency.WAITING,
             reason=Reason.TARGETS_LEFT_BEHIND,
-            summary=f"Its deletion has left {counted(len(left), 'target')} behind, unlocked.",
+            summary=f"Its deletion has left {least}{counted(len(left), 'target')} behind, unlocked.",
             detail=some([str(each.key) for each in left], _LISTED),
             remedy=(
-                "A parent of this name takes back the targets that it renders."
+                "To take them back, apply or sync the parent again."
                 f" To keep them without a parent, an administrator runs {releases}. To delete them with their data:"
             ),
             command=confirm_command(parent) + place,

@@ -57,8 +57,8 @@ def patch_permissions(role: Manifest, namespace: str) -> set[Permission]:
 def describe_wait(roles: Sequence[Key]) -> str:
     """The message of a parent whose deleted or replaced prune roles stay."""
     return (
-        f"the deletion of {some([str(key) for key in roles])} waits while targets need these permissions to be pruned: "
-        f"to end them at once, delete them, and remove their finalizer {FINALIZER}"
+        f"these roles and bindings stay until the targets that need them are pruned: {some([str(key) for key in roles])}; "
+        f"no action is needed; if you delete them and remove their finalizer {FINALIZER}, those targets cannot be pruned"
     )
 
 

@@ -73,7 +73,10 @@ def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]
             yield reason, _keeping_message(kept)
     if kept := list(records.with_reason(Reason.CONFIRMATION_PENDING)):
         remedy = f"to confirm exactly these deletions, and lose any data in them, {annotate}{waiting_digest(parent, kept)}"
-        yield Reason.PRUNE_BLOCKED, f"{_keeping_message(kept)}; to keep an old target, render it with deletion: Orphan; {remedy}"
+        keep = "to keep an old target, render it with deletion: Orphan"
+        if parent.deleting and parent.argument:
+            keep = f"to keep them, set deletion: Orphan in their groups, or run `copyhold delete {parent.argument} --keep`"
+        yield Reason.PRUNE_BLOCKED, f"{_keeping_message(kept)}; {keep}; {remedy}"
     if kept := list(records.with_reason(Reason.REPLACEMENT_PENDING)):
         remedy = f"if the old objects are in the way, {annotate}{waiting_digest(parent, kept)}"
         yield Reason.REPLACEMENT_PENDING, f"{_keeping_message(kept)}; {remedy}"

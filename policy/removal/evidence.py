@@ -15,6 +15,7 @@ from policy.plan.subjects import Person, Replacements
 from policy.record_index import RecordIndex
 from policy.removal.confirm_settings import ConfirmSettings
 from policy.removal.containers import Content
+from policy.settings import ControllerSettings
 from policy.tenancy import Tenancy
 
 
@@ -90,7 +91,7 @@ class Evidence:
     @property
     def leaves_data(self) -> bool:
         """Whether the parent is deleted, and must not wait for a user."""
-        return self.parent.deleting and self.settings.controller.leave_unconfirmed_data and self.parent.traits.has_groups
+        return leaves_data(self.parent, self.settings.controller)
 
     @cached_property
     def unfinished(self) -> Mapping[str, Sequence[tuple[Record, PendingChange]]]:
@@ -100,3 +101,8 @@ class Evidence:
             if record.change is not None and record.change.payload:
                 found.setdefault(record.unit, []).append((record, record.change))
         return found
+
+
+def leaves_data(parent: Parent, settings: ControllerSettings) -> bool:
+    """Whether `--leave-unconfirmed-data` applies to a parent now."""
+    return parent.deleting and settings.leave_unconfirmed_data and parent.traits.has_groups

@@ -83,7 +83,9 @@ def report_of(
     counts = Counter(_noun(subject.kind) for subject in subjects)
     omitted = (each for each in sources if each.listing is None or (each.namespace and not each.name))
     omissions = [Omission(source.kind, source.namespace) for source in omitted]
-    found = findings(subjects, now, namespace, coverages, left_findings(left.objects, left.namespace))
+    found = findings(
+        subjects, now, namespace, coverages, left_findings(left.objects, left.namespace, is_complete=not left.failures)
+    )
     may_miss_data = controller.leaves_data and bool(left.failures)
     return Report(controller, {noun: counts[noun] for noun in _NOUNS}, found, omissions, now, view, coverages, may_miss_data)
 

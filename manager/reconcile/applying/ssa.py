@@ -7,7 +7,7 @@ from functools import lru_cache
 import orjson
 
 from apis.intent import Identity
-from apis.meta import TAKEN_FROM, Manifest, Ref
+from apis.meta import Manifest, Ref
 from apis.problems import Conflict, Forbidden, Rejected, Stale
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.planning.live import read_metadata, resource_of
@@ -15,7 +15,7 @@ from policy.plan.decide import Decision, Owner
 from policy.plan.hooks import hooks_of
 from policy.plan.ownership.exceptions import can_record
 from policy.plan.ownership.precedence import is_restricted, unforceable_conflicts
-from policy.plan.ownership.takeovers import editors_while_left
+from policy.plan.ownership.relocking import relocking_patch
 from policy.plan.writing.apply_body import PreparedApply, to_apply
 from policy.plan.writing.write_options import (
     may_release_maps,
@@ -78,8 +78,7 @@ async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     if decision.former:
         operations += without_former_controller(decision, found)
         operations += replacing(found, reclaimed_entries(decision, owner, found))
-        if editors := editors_while_left(decision.item):  # the parent then reports their fields, as after a takeover
-            operations.append({"op": "add", "path": pointer(("metadata", "annotations", TAKEN_FROM)), "value": editors})
+        operations += relocking_patch(decision.item, found)
     return await patch(cluster, owner, decision, pinned(found, operations))
 
 

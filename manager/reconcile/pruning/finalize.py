@@ -20,12 +20,17 @@ from manager.reconcile.planning.plan_context import PlanRequest
 from manager.reconcile.planning.planner import propose_nothing
 from manager.reconcile.pruning.prune import poll_removals, record_choices
 from manager.reconcile.state import WHOLE, ParentState
-from policy.kube.timestamps import format_time
+from policy.kube.timestamps import format_time, parse_time
 from policy.plan.deletion import ORPHANING
 from policy.plan.messages.denials import see_rbac
+from policy.plan.messages.failures import some
 from policy.plan.writing.cordon import cordon
 from policy.removal.confirmations import confirmed_records
+from policy.removal.evidence import leaves_data
 from policy.removal.left_behind import describe, release_command
+
+FINALIZER_WAIT = 60.0
+"""Seconds for which a parent that leaves its data behind waits for the finalizers of its deleted targets."""
 
 _TRANSIENT = frozenset({Reason.UNAVAILABLE, Reason.STALE})
 """Failures that a retry can fix even without the ServiceAccount, because a binding to its name may remain."""
@@ -49,6 +54,7 @@ async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save
     result = await hooks.finalize(ctx, state, partial(save, working=True))
     result.merge(await give_up_without_account(ctx, state))
     result.merge(poll_removals(ctx, state))
+    result.merge(give_up_on_finalizers(ctx, state))
     if confirmed_records(state.parent, state.records):  # the annotation came before the deletion
         result.requeue_after(WHOLE, 0.0)
     if problem := cordon(state.parent, state.parent.namespace, ctx.scheduler.plan_context(state.parent).tenancy):
@@ -57,6 +63,31 @@ async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save
     if state.records or library:
         await save()
     return result if state.records else await finish(ctx, state)
+
+
+def give_up_on_finalizers(ctx: ReconcileContext, state: ParentState) -> Result:
+    """Stop waiting for deleted targets. One tenant's finalizer would otherwise keep a revert from all namespaces.
+
+    A binding that still grants access to people keeps its record, so that the parent goes on reporting it.
+    """
+    result, since = Result(), state.retries.polling_since
+    if since is None or not leaves_data(state.parent, ctx.settings):
+        return result
+    deleted = parse_time(state.parent.object["metadata"]["deletionTimestamp"])
+    waited = min(ctx.clock.monotonic() - since, (ctx.clock.now() - deleted).total_seconds())
+    if waited < FINALIZER_WAIT:
+        result.requeue_after(WHOLE, FINALIZER_WAIT - waited)
+        return result
+
+    terminating = state.records.with_reason(Reason.TERMINATING)
+    if keys := sorted(record.key for record in terminating if _is_being_deleted(record) and record.key not in state.revocations):
+        note = (
+            f"Copyhold has deleted {some([str(key) for key in keys])}, but finalizers keep them in force: remove these finalizers"
+        )
+        ctx.observer.event(state.parent, "Warning", Reason.TARGETS_LEFT_BEHIND, note)
+    for key in keys:
+        state.put(key, None)
+    return result
 
 
 async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> Result:

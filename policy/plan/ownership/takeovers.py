@@ -2,14 +2,13 @@
 
 from collections.abc import Iterator, Mapping
 
-from apis.intent import Creation, Protection
+from apis.intent import Creation
 from apis.meta import Key
 from apis.record import MESSAGE_LIMIT
 from policy.kube.conditions import cut
 from policy.kube.contents import has_values
 from policy.plan.decision import Item
 from policy.plan.messages.failures import some
-from policy.ssa.origin import left_origin
 from policy.ssa.ownership import Live
 from policy.ssa.take_over import HELM_RELEASE
 from policy.ssa.writers import HELM, Writer
@@ -31,15 +30,6 @@ def was_taken(item: Item) -> bool:
 def has_older_values(key: Key, live: Live) -> bool:
     """Whether a Secret or ConfigMap was taken over without values, so that no manifest has its content."""
     return has_values(key) and bool(live.taken_from) and not any(hold.data_keys for hold in live.holdings)
-
-
-def editors_while_left(item: Item) -> str:
-    """The clients that have added content to an unlocked object that the parent takes back, and protects as a whole again."""
-    live, desired = item.live, item.desired
-    if live is None or desired is None or live.taken_from or not left_origin(item.key, live.origins):
-        return ""
-    is_locked = desired.policy.protect and desired.policy.protection is Protection.OBJECT and not desired.policy.condition
-    return ",".join(writer.name for writer in live.writers if writer.content and is_locked)
 
 
 def takeover_note(item: Item, live: Live | None) -> str:

@@ -11,7 +11,7 @@ from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, FINALIZER
 from apis.reasons import Reason
 from manager.reconcile.hooks import NATIVE
-from manager.reconcile.pruning.finalize import finalize, give_up_without_account, prune_unguarded
+from manager.reconcile.pruning.finalize import finalize, give_up_on_finalizers, give_up_without_account, prune_unguarded
 from manager.reconcile.pruning.prune import prune_all
 from manager.reconcile.state import WHOLE
 from policy.removal.confirmations import delays
@@ -94,6 +94,20 @@ async def test_only_denied_targets_are_left_behind_while_the_roles_of_a_missing_
     scene.now += timedelta(seconds=scene.ctx.settings.account_grace)
     result = await give_up_without_account(scene.ctx, state)
     assert (list(state.records.values()), result.after) == ([waiting], {WHOLE: scene.ctx.settings.account_grace})
+
+
+@pytest.mark.parametrize(
+    ("leaves", "seconds", "revoking", "stays"),
+    [(True, 60, False, False), (True, 59, False, True), (False, 60, False, True), (True, 60, True, True)],
+)
+async def test_a_parent_that_leaves_its_data_waits_one_minute_for_finalizers(scene, leaves, seconds, revoking, stays):
+    ctx = replace(scene.ctx, settings=replace(scene.ctx.settings, leave_unconfirmed_data=leaves))
+    state = await scene.state(parent(**DELETING), waiting := record(reason=Reason.TERMINATING))
+    state.retries.polling_since = ctx.clock.monotonic() - seconds
+    state.revocations = {waiting.key: None} if revoking else {}
+    scene.now += timedelta(days=9999)
+    give_up_on_finalizers(ctx, state)
+    assert bool(state.records) == stays
 
 
 async def test_a_parent_without_its_finalizer_reports_the_targets_that_it_cannot_prune(scene):

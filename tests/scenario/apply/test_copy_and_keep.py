@@ -216,7 +216,7 @@ def test_keep_refuses_a_parent_that_a_colleague_changes_or_deletes(stage, admin)
     stage.managers[0].stop()
     for message, meanwhile in {
         "has changed since the plan": lambda: stage.api.merge_patch(parent, {"spec": {"cordoned": True}}),
-        "is already being deleted": lambda: stage.api.delete(parent),
+        "to keep the remaining ones, run this command again": lambda: stage.api.delete(parent),
     }.items():
         with patch.object(deleting, "ask", lambda *_words, act=meanwhile, **_flags: act() or True):
             assert message in admin.run("delete --keep --yes", parent, code=1)

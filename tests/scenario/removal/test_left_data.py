@@ -19,6 +19,8 @@ from tests.scenario.removal.manifests import (
     for_tenant,
     namespace,
     once,
+    reports,
+    subjects,
 )
 from tests.support.api import eventually, ref
 from tests.support.ownership import hold_of
@@ -53,7 +55,9 @@ def listed(user, parent, *words):
 
 def editor(stage, space):
     account = stage.service_account("editor", space)
-    stage.grant(account, [{"apiGroups": [""], "resources": ["secrets", "configmaps"], "verbs": ["*"]}], space)
+    stage.grant(
+        account, [{"apiGroups": [""], "resources": ["secrets", "configmaps", "persistentvolumeclaims"], "verbs": ["*"]}], space
+    )
     return stage.api.as_user(account.user)
 
 
@@ -165,6 +169,41 @@ def test_an_edit_of_an_unlocked_target_is_reported(stage):
 
 
 @pytest.mark.e2e
+@pytest.mark.essential
+def test_a_tenant_cannot_keep_an_owner_reference_on_the_data_that_is_protected_again(stage):
+    stage.manager(**PRODUCTION)
+    parent, space = distribute(stage, *GROUPS)
+    stage.delete(parent)
+    uid = stage.create(config_map("owner", namespace=space))["metadata"]["uid"]
+    owners = [{"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": uid}]
+    data = claim(namespace=space), password(space)
+    for each in data:
+        editor(stage, space).merge_patch(each, {"metadata": {"ownerReferences": owners}}).expect(200)
+    stage.ready(for_tenant(stage, "owner", *GROUPS))
+    assert [stage.read(each)["metadata"].get("ownerReferences") for each in data] == [None, None]
+
+
+@pytest.mark.e2e
+@pytest.mark.essential
+def test_the_finalizer_of_one_tenant_does_not_keep_a_revert_from_the_others(stage, monkeypatch):
+    monkeypatch.setattr("manager.reconcile.pruning.finalize.FINALIZER_WAIT", 0.5)
+    manager = stage.manager(**PRODUCTION)
+    parent, blocking, other = distribute(stage, *GROUPS, count=2)
+    pinned = [stage.read(each) for each in (config_map("a", namespace=blocking), binding(namespace=blocking))]
+    for each in pinned:
+        stage.api.merge_patch(each, {"metadata": {"finalizers": ["example.com/pin"]}}).expect(200)
+    stage.delete(parent)
+    assert subjects(stage, blocking) == []
+    assert any(f"ConfigMap {blocking}/a" in each.note for each in manager.told if each.reason == "TargetsLeftBehind")
+
+    again = for_tenant(stage, "owner", *GROUPS)
+    stage.there(binding(namespace=other))
+    for each in pinned:
+        stage.api.merge_patch(each, {"metadata": {"finalizers": None}}).expect(200)
+    stage.ready(again)
+
+
+@pytest.mark.e2e
 def test_confirm_deletes_nothing_that_a_present_parent_may_take_back(stage, user):
     stage.manager(**PRODUCTION)
     parent, space = distribute(stage, *GROUPS)
@@ -243,8 +282,8 @@ def test_delete_keeps_the_data_of_a_parent_that_still_waits(stage, user):
     parent, space = distribute(stage, *GROUPS)
     stage.api.merge_patch(parent, {"metadata": {"annotations": {"meta.helm.sh/release-name": "app"}}}).expect(200)
     stage.api.delete(parent).expect(200)
-    shows(stage, parent, "Deleting", "confirm-prune=")
-    user.run(f"delete {name_of(parent)} --keep --yes")
+    command = reports(stage, parent, "PruneBlocked", "--keep").split("`")[1]
+    user.run(f"{command.removeprefix('copyhold ')} --yes")
     stage.gone(parent)
     for each in (claim(namespace=space), password(space)):
         assert MANAGED not in stage.read(each)["metadata"].get("labels", ())
