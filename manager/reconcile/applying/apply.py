@@ -331,8 +331,7 @@ def _needs_watch(state: ParentState, decision: Decision, reason: Reason) -> bool
     live = decision.item.live
     if reason in (Reason.CONDITION_NOT_MET, Reason.CONDITION_FAILED):
         return live is None or live.held_by(state.parent.manager) is None
-    may_remain = reason == Reason.TERMINATING and state.parent.traits.finalizes_targets  # the object of a deleted v2 instance
-    if may_remain or reason == Reason.INVALID:
+    if reason in (Reason.TERMINATING, Reason.INVALID):  # a finalizer can keep the object of a deleted parent
         return live is not None and live.held_by(state.parent.manager) is None
     return reason in (Reason.FOREIGN, Reason.PROTECTED, Reason.TAKEN_OVER, Reason.AWAITING_RESTORE, *TRIED)
 

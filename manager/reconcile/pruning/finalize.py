@@ -81,9 +81,7 @@ def give_up_on_finalizers(ctx: ReconcileContext, state: ParentState) -> Result:
 
     terminating = state.records.with_reason(Reason.TERMINATING)
     if keys := sorted(record.key for record in terminating if _is_being_deleted(record) and record.key not in state.revocations):
-        note = (
-            f"Copyhold has deleted {some([str(key) for key in keys])}, but finalizers keep them in force: remove these finalizers"
-        )
+        note = f"finalizers keep deleted targets in force: remove them from {some([str(key) for key in keys])}"
         ctx.observer.event(state.parent, "Warning", Reason.TARGETS_LEFT_BEHIND, note)
     for key in keys:
         state.put(key, None)

@@ -198,6 +198,9 @@ def test_the_finalizer_of_one_tenant_does_not_keep_a_revert_from_the_others(stag
 
     again = for_tenant(stage, "owner", *GROUPS)
     stage.there(binding(namespace=other))
+    shows(stage, again, "Failed", "example.com/pin")
+    # No event of a target would trigger this parent, so it must watch the object itself.
+    eventually(lambda: any(each.path.partition("?")[0].endswith(f"/{blocking}/configmaps") for each in manager.sent))
     for each in pinned:
         stage.api.merge_patch(each, {"metadata": {"finalizers": None}}).expect(200)
     stage.ready(again)
