@@ -84,8 +84,11 @@ class Oracle:
         )
         return await plan(replace(planner, omit=lambda _kind: None), names)  # other tests install further API groups
 
-    def differences(self, *, is_healthy=True, has_waited=True):
-        """The wrong predictions. Health can delay any event, and end any wait. `has_waited`: all timers have passed."""
+    def differences(self, *, is_healthy=True, has_waited=True, is_late=False):
+        """The wrong predictions. Health can delay any event, and end any wait. `has_waited`: all timers have passed.
+
+        If its tenancy `is_late`, the controller can create a target in a namespace that has just left.
+        """
         reports, self._reports = self._reports, None
         if reports is None:
             return
@@ -93,7 +96,7 @@ class Oracle:
         versions = (*self._before.items(), *after.items())
         keys = {key for key, item in versions if labels_of(item).keys() & {MANAGED, LEFT_BEHIND} == {MANAGED}} - self._given
         happened = {(key, event) for key in keys for event in _events(self._before.get(key), after.get(key))}
-        certain, possible = set(), set()
+        certain, possible = set(), {(key, event) for key, event in happened if is_late and event == "create"}
         for target in (target for report in reports for target in report.targets):
             if target.verb == "Conflict" and target.revoked:  # the parent that revokes first wins the subjects
                 possible |= {(key, event) for key, event in happened if key == target.decision.key and event.startswith("grant")}

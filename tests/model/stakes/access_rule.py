@@ -96,6 +96,8 @@ class AccessRule:
         parent = world.parents[word]
         if (parent.cordoned and not parent.deleted) or self._awaits_budget(word, key):
             return True
+        if parent.deleted and not world.leaves_data and parent.may_hide_orphans:
+            return True
         if not world.serves(word, key.space):
             return False
         return parent.is_broken or self._awaits_wave(word, key) or self._awaits_replacement(word, key, person)

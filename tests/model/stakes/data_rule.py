@@ -48,7 +48,8 @@ class DataRule:
     def _of_owner(self, word, key):
         ledger = self._ledger
         parent = ledger.world.parents[word]
-        if "orphan" in ledger.policy(word, key):
+        ends_access = ledger.world.leaves_data and parent.deleted and parent.may_hide_orphans and stem(key.name) == "team"
+        if "orphan" in ledger.policy(word, key) and not ends_access:
             return "its policy is Orphan"
         if self._lacks_confirmation(word, key):
             return "nobody has confirmed that"

@@ -86,7 +86,7 @@ class Play:
             self._oracle.predict()
         self._pass(PAUSE)
         _check(*self._access.unreported(), *hidden_waits(ledger))
-        _check(*self._oracle.differences(is_healthy=_is_healthy(ledger), has_waited=False))
+        _check(*self._oracle.differences(is_healthy=_is_healthy(ledger), has_waited=False, is_late=_is_late(ledger)))
         for source in {"source", "tenant"} - ledger.world.missing:  # the controller may not notice a shorter return
             ledger.step_times.pop(("vanish", source), None)
 
@@ -165,9 +165,13 @@ def _is_healthy(ledger):
     """Whether there is no outage, no late tenancy, no finalizer of another client, and no target that never becomes Ready."""
     groups = (group for parent in ledger.world.parents.values() for group in parent.groups.values())
     is_pinned = any(found.pinned for found in ledger.snapshot.objects.values())
-    is_late = ledger.world.lags.get("namespaces") or ledger.world.lags.get("tenants")  # the delete budget may count too much
     never_ready = any(group.value == "bad" or "wait" in group.policy for group in groups)
-    return not (ledger.world.outages or is_late or is_pinned or never_ready)
+    return not (ledger.world.outages or _is_late(ledger) or is_pinned or never_ready)
+
+
+def _is_late(ledger):
+    """The delete budget may then count too much."""
+    return bool(ledger.world.lags.get("namespaces") or ledger.world.lags.get("tenants"))
 
 
 def _is_one_request(step, following):

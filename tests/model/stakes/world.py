@@ -85,6 +85,11 @@ class Parent:
         """Whether a template has an error."""
         return any("broken" in group.policy for group in self.groups.values())
 
+    @property
+    def may_hide_orphans(self):
+        """Whether a group with `deletion: Orphan` has an error, so that any target may belong to it."""
+        return any({"broken", "orphan"} <= group.policy for group in self.groups.values())
+
 
 @dataclass
 class World:
