@@ -157,14 +157,17 @@ def test_the_kubectl_commands_of_the_guide_keep_the_namespace_until_its_bindings
     (cleanup,) = (block.text for block in blocks(guide) if f"delete namespace {ACCOUNTS_NAMESPACE}" in block.text)
     run("kubectl apply -k deploy/manager")
     site.api.create(ACCOUNT).expect(201)
-    run(f"kubectl create clusterrolebinding generated --clusterrole view --serviceaccount {ACCOUNTS_NAMESPACE}:baseline")
-    run("kubectl label clusterrolebinding generated app.kubernetes.io/managed-by=copyhold-rbac")
+    labels = {"earlier": "app.kubernetes.io/managed-by=copyhold-rbac", "in-a-chart": "copyhold.dev/generated=true"}
+    for name, label in labels.items():
+        run(f"kubectl create clusterrolebinding {name} --clusterrole view --serviceaccount {ACCOUNTS_NAMESPACE}:baseline")
+        run(f"kubectl label clusterrolebinding {name} {label}")
 
     run(uninstall)
     site.api.get(ref("v1", "Namespace", NAMESPACE)).expect(404)
     site.assert_kept()
     run(cleanup)
-    site.api.get(ref("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", "generated")).expect(404)
+    for name in labels:
+        site.api.get(ref("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", name)).expect(404)
     site.api.get(ACCOUNTS).expect(404)
 
 
