@@ -99,6 +99,7 @@ class Item:
     restored: Origin | None = None  # the Template instance that had applied it before a restore
     named: frozenset[str] = frozenset()  # the people whom failed items still want in a binding
     is_own_orphan: bool = False  # this parent has orphaned it, and it has not changed since
+    is_edited: bool = False  # it was left behind unlocked, and has changed since
     overrides: tuple[Override, ...] = ()
 
     def proving(self, proof: Proof) -> tuple[Holding, ...]:

@@ -6,7 +6,7 @@ from apis.intent import Deletion
 from apis.reasons import Reason
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.decision import Decision, Item, Owner, Verb
-from policy.plan.messages.remedies import NOT_TAKEN, being_deleted, foreign, left_behind, of_tenant
+from policy.plan.messages.remedies import EDITED, NOT_TAKEN, being_deleted, foreign, left_behind, of_tenant
 from policy.plan.ownership.precedence import evicts
 from policy.plan.ownership.provenance import deleted_parents, is_managed, restored_origin, was_created
 from policy.plan.writing.comparison import OLD_KEYS, compare, metadata_differs
@@ -84,6 +84,11 @@ def refuse_local(item: Item, owner: Owner) -> Decision:
     if _desired(item).as_source is not None:
         return refuse(item, owner)
     return _conflict(item, of_tenant([hold.title for hold in item.lower], may_take=not owner.temporary))
+
+
+def refuse_edited(item: Item, _owner: Owner) -> Decision:
+    """Report the edit instead of protecting it."""
+    return _conflict(item, EDITED)
 
 
 def refuse_takeover(item: Item, _owner: Owner) -> Decision:

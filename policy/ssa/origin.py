@@ -6,7 +6,7 @@ The value names the object itself, so that a copy on another object means nothin
 `copyhold.dev/managed`, admission lets only the controller and an administrator set it (`manager/admission/origin.py`).
 
 A deleted parent that leaves unconfirmed data behind writes `LeftBehind` in place of its `policy.protection`. The next parent of
-that name takes the object over like a restored one.
+that name takes the object over like a restored one. If the whole object was protected, a colon and a digest of it follow.
 
 A permit never takes over a restored target. Its origin tells the controller how to revoke the target without the permit, and has
 the word `orphan` in place of `created` or `adopted` for `deletion: Orphan`.
@@ -47,6 +47,7 @@ class Origin:
     orphan: bool = False
     has_field_list: bool = False  # a permit's record lists fields without their earlier values
     is_left: bool = False  # the parent was deleted before a user confirmed the deletion of the object
+    digest: str = ""  # the `locked_digest` of the object that was left behind
 
     def names(self, key: Key, title: str, user: str) -> bool:
         """Whether it names this object and a parent with this title. Without a title, the ServiceAccount must match."""
@@ -77,6 +78,7 @@ def origins(metadata: Manifest) -> Iterator[Origin]:
     for key, value in annotations.items():
         if key.startswith(ORIGIN_PREFIX) and (parts := _parts(value)):
             target, word, protection, title = parts
+            protection, _, digest = protection.partition(":")
             yield Origin(
                 key.removeprefix(ORIGIN_PREFIX),
                 target,
@@ -85,6 +87,7 @@ def origins(metadata: Manifest) -> Iterator[Origin]:
                 orphan=word == "orphan",
                 has_field_list=has_field_list(word),
                 is_left=protection == LEFT,
+                digest=digest,
             )
     for untitled in untitled_origins(metadata):
         yield Origin(untitled.parent, untitled.target, untitled.created, user=untitled.user)

@@ -3,16 +3,28 @@
 from collections.abc import Callable
 
 from apis.instance_keys import INSTANCE_KEYS, OUTPUT_FINALIZER, STRICT
-from apis.meta import LEFT_BEHIND, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, PROTECTED, TAKEN_FROM, TARGET_PREFIX, Key, Manifest
+from apis.intent import Protection
+from apis.meta import (
+    LEFT_BEHIND,
+    MANAGED,
+    ORIGIN_PREFIX,
+    PARENT_PREFIX,
+    PROTECTED,
+    TAKEN_FROM,
+    TARGET_PREFIX,
+    Key,
+    Manifest,
+    text_at,
+)
 from apis.values import value_class
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.ssa.baseline_values import VERSION, Values, stored_record
 from policy.ssa.entries import entries_of, is_own, keeper, replacing, version_test, with_granted
-from policy.ssa.field_sets import Fields, as_tree, fields_of, with_ancestors, within
-from policy.ssa.origin import LEFT, PERMIT_MANAGER, PERMIT_TITLE, origin_value, origins
+from policy.ssa.field_sets import Field, Fields, as_tree, fields_of, with_ancestors, within
+from policy.ssa.origin import LEFT, PERMIT_MANAGER, PERMIT_TITLE, origin_value, origins, protection_in
 from policy.ssa.ownership import Holding, field_manager, may_exist, observe, pointer, without_finalizer, without_owner
-from policy.ssa.payload import is_mark
-from policy.ssa.writers import is_permit, without_marks
+from policy.ssa.payload import digest_of, is_mark
+from policy.ssa.writers import guarding, is_permit, without_marks
 
 
 def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
@@ -49,7 +61,11 @@ def leaving_patch(manifest: Manifest, key: Key, manager: str, title: str, *, exi
     """The JSON patch that ends the protection of a created target, and keeps it for the next parent with this title."""
     metadata = manifest["metadata"]
     _, staying = _other_parents(manifest, manager, exists)
-    origin = {f"{ORIGIN_PREFIX}{manager.rpartition('/')[2]}": origin_value(key, title, LEFT, created=True)}
+    name = f"{ORIGIN_PREFIX}{manager.rpartition('/')[2]}"
+    stated = protection_in(text_at(manifest, "metadata", "annotations", name))
+    if stated == Protection.OBJECT and PROTECTED in (metadata.get("labels") or {}):
+        stated = f"{LEFT}:{locked_digest(manifest)}"
+    origin = {name: origin_value(key, title, stated if stated.startswith(LEFT) else LEFT, created=True)}
     operations: list[Manifest] = [version_test(metadata["resourceVersion"])]
     for place, added in (("labels", {MANAGED: "true", LEFT_BEHIND: "true"}), ("annotations", origin)):
         keys = metadata.get(place) or {}
@@ -57,6 +73,20 @@ def leaving_patch(manifest: Manifest, key: Key, manager: str, title: str, *, exi
         kept = {name: value for name, value in keys.items() if name not in ended}
         operations.append({"op": "add", "path": f"/metadata/{place}", "value": kept | added})
     return operations
+
+
+def locked_digest(found: Manifest) -> str:
+    """A digest of the content, the labels and the annotations. It omits what Copyhold writes, and what binds a claim."""
+    content = {name: value for name, value in found.items() if name not in ("metadata", "status")}
+    if found.get("kind") == "PersistentVolumeClaim":
+        content["spec"] = content["spec"] | {"volumeName": None}
+    keys: dict[Field, str] = {
+        ("f:metadata", f"f:{place}", f"f:{key}"): value
+        for place in ("labels", "annotations")
+        for key, value in (found["metadata"].get(place) or {}).items()
+    }
+    named = without_marks(frozenset(keys))
+    return digest_of([content, [[field, keys[field]] for field in sorted(named - guarding(named))]])
 
 
 def _other_parents(manifest: Manifest, manager: str, exists: Callable[[str], bool]) -> tuple[list[Holding], "_RemainingParents"]:

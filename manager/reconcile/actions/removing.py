@@ -137,7 +137,8 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
     found = await read_metadata(options.cluster, resource, key, actor_for(owner))
     if found is None:
         return Outcome(decision, None)
-    whole = await try_read(options.cluster, owner, decision, required=False) if may_return(decision, owner) else None
+    needs_digest = decision.keeps_origin or may_return(decision, owner)
+    whole = await try_read(options.cluster, owner, decision, required=False) if needs_digest else None
     found = whole or found
     if decision.item.live is not None and observe(found).uid != decision.item.live.uid:
         raise Stale(f"{key} was replaced while it was being orphaned")
@@ -157,7 +158,7 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
         found = await options.cluster.json_patch(
             resource, key.namespace, key.name, operations, actor=actor_for(owner), proof=proof_for(owner)
         )
-    digest = orphan_digest(whole | {"metadata": found["metadata"]}) if whole else ""
+    digest = orphan_digest(whole | {"metadata": found["metadata"]}) if whole and not decision.keeps_origin else ""
     return Outcome(decision, None, live=observe(found), wrote=len(operations) > 1, orphan=digest)
 
 

@@ -1,6 +1,6 @@
 """The stage "observe": finds the live object of each rendered or recorded target, and evaluates its condition."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from functools import partial
@@ -26,7 +26,8 @@ from policy.plan.messages.denials import rbac_argument
 from policy.plan.ownership.peers import Peer, Proof
 from policy.plan.ownership.precedence import possibly_joinable
 from policy.plan.ownership.ranking import ranked
-from policy.plan.ownership.returning import may_be_returning, orphan_digest, orphans_of
+from policy.plan.ownership.relocking import must_be_unedited, with_edits
+from policy.plan.ownership.returning import may_be_returning, orphans_of, with_return
 from policy.plan.producers.sharers import narrowed
 from policy.record_index import RecordIndex
 from policy.ssa.ownership import Live, observe
@@ -199,7 +200,9 @@ async def _item(
     item = await target_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now)
     item = await with_eviction(plan_ctx, parent, item)
     if may_be_returning(item) and (orphans := orphans_of(parent)):
-        return await _with_return(live_reader, item, target, orphans)
+        return await _compared(live_reader, item, target, partial(with_return, orphans=orphans))
+    if must_be_unedited(item):
+        item = await _compared(live_reader, item, target, with_edits)
     if not item.managed_by or live is None or live.held_by(parent.manager) is not None:
         return item
     offered_by = item.offered_by if parent.traits.has_groups else ()  # an instance adopts the object of any other parent
@@ -207,15 +210,13 @@ async def _item(
     return item if creator is None else item.with_proof(Proof.JOINABLE, creator)
 
 
-async def _with_return(live_reader: LiveReader, item: Item, target: Desired, orphans: Sequence[str]) -> Item:
-    """Recognise an orphan of the parent. The write is then pinned to the version that was compared."""
+async def _compared(live_reader: LiveReader, item: Item, target: Desired, compare: Callable[[Item, Manifest], Item]) -> Item:
+    """Compare the whole object with a digest. The write is then pinned to the version that was compared."""
     try:
         found = await live_reader.body(resource_of(target), target.key)
     except Problem as problem:
         return replace(item, condition=await live_reader.explain(problem))
-    if found is None or orphan_digest(found) not in orphans:
-        return item
-    return replace(item, live=observe(found), is_own_orphan=True)
+    return item if found is None else compare(item, found)
 
 
 async def _unrendered_item(

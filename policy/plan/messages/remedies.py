@@ -17,6 +17,11 @@ NOT_TAKEN = (
     "set policy.creation: Merge to share the object"
 )
 
+EDITED = (
+    "the object was edited while it was left behind, so it stays unlocked: undo the edit, delete the object with its data, "
+    "or set policy.creation: Merge and policy.force: true to protect it with the added fields"
+)
+
 
 def left_behind(parents: Collection[str], then: str) -> str:
     """The message for an object with the labels of these deleted parents. Their protection would refuse any other remedy."""

@@ -19,6 +19,8 @@ class Relation(Enum):
     """This parent has created or joined the object, and another parent needs it too."""
     ADOPTED = auto()
     """This parent has merged its fields into the object."""
+    EDITED = auto()
+    """A deleted parent of this name has left the protected object behind, unlocked, and a client has changed it since."""
     RECLAIMED = auto()
     """This parent has created and orphaned the object, and renders it again with `creation: Owner` and `deletion: Orphan`.
 
@@ -49,7 +51,7 @@ def relation_of(item: Item, owner: Owner) -> Relation:
     if live is None:
         return Relation.ABSENT
     if is_managed(item, owner) and not _has_left_to_platform(item):
-        return _to_own_object(item, owner)
+        return Relation.EDITED if item.is_edited else _to_own_object(item, owner)
     if item.is_own_orphan or is_evicting(item, live, owner):
         return Relation.RECLAIMED
 

@@ -1,10 +1,31 @@
 """Handles the edits that protection would have refused, when a parent takes back the data that was left behind unlocked."""
 
-from apis.intent import Protection
-from apis.meta import TAKEN_FROM, Manifest
+from dataclasses import replace
+
+from apis.intent import Creation, Protection
+from apis.meta import TAKEN_FROM, Key, Manifest
 from policy.plan.decision import Item
 from policy.ssa.origin import left_origin
-from policy.ssa.ownership import pointer
+from policy.ssa.orphaning import locked_digest
+from policy.ssa.ownership import Live, observe, pointer
+
+
+def must_be_unedited(item: Item) -> bool:
+    """Whether the parent would apply and protect a whole object that has been unlocked. Merge and TakeOver accept any object."""
+    if item.live is None or item.desired is None or item.condition is not True or not _digests(item.key, item.live):
+        return False
+    policy = item.desired.policy
+    return policy.creation is Creation.OWNER and policy.protect and policy.protection is Protection.OBJECT
+
+
+def with_edits(item: Item, found: Manifest) -> Item:
+    """The item for this version of the whole object. A user can clear managedFields, so only the digest shows an edit."""
+    live = observe(found)
+    return replace(item, live=live, is_edited=bool(_digests(item.key, live) - {locked_digest(found)}))
+
+
+def _digests(key: Key, live: Live) -> set[str]:
+    return {origin.digest for origin in live.origins if origin.digest and origin.is_about(key)}
 
 
 def relocking_patch(item: Item, found: Manifest) -> list[Manifest]:

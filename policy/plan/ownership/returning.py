@@ -3,11 +3,15 @@
 A user can write any metadata on an orphan. The proof is therefore a digest in the parent's status.
 """
 
+from collections.abc import Sequence
+from dataclasses import replace
+
 from apis.intent import Creation, Deletion
 from apis.kind import Parent
 from apis.meta import Manifest
 from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.ssa.entries import entries_of
+from policy.ssa.ownership import observe
 from policy.ssa.payload import digest_of
 
 MAX_ORPHANS = 1_000
@@ -42,3 +46,8 @@ def may_be_returning(item: Item) -> bool:
     if item.desired is None or item.live is None or item.live.holdings:
         return False
     return item.desired.policy.creation is Creation.OWNER and item.desired.policy.deletion is Deletion.ORPHAN
+
+
+def with_return(item: Item, found: Manifest, orphans: Sequence[str]) -> Item:
+    """The item for this version of the whole object, if that is an orphan of the parent."""
+    return replace(item, live=observe(found), is_own_orphan=True) if orphan_digest(found) in orphans else item

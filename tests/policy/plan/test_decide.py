@@ -786,6 +786,7 @@ EXAMPLES = {
     Relation.CREATED: item(None, MINE, record()),
     Relation.SHARED: item(None, live(hold(), hold(OTHER)), record(), managed_by=(hold(OTHER),)),
     Relation.ADOPTED: item(None, ADOPTED, record(created=False)),
+    Relation.EDITED: replace(item(None, MINE, record()), is_edited=True),
     Relation.RECLAIMED: item(None, replace(THEIRS, taken_from="x", appliers=(OWNER.manager,)), record(uid="", pending=True)),
     Relation.JOINABLE: item(None, live(hold(OTHER)), managed_by=(hold(OTHER),), proof=Proof.JOINABLE),
     Relation.OFFERED: item(None, live(hold(OTHER)), proof=Proof.JOINABLE, **OFFER),

@@ -5,7 +5,7 @@ import pytest
 from policy.ssa.baseline_values import ABSENT, VERSION, with_record
 from policy.ssa.entries import UNKNOWN
 from policy.ssa.field_sets import fields_of
-from policy.ssa.orphaning import orphan_patch
+from policy.ssa.orphaning import locked_digest, orphan_patch
 
 PARENT = "copyhold.dev/globaltenantresource/one"
 OTHER = "copyhold.dev/globaltenantresource/two"
@@ -56,3 +56,22 @@ def test_a_field_that_the_parent_has_yielded_stays_only_if_the_permit_has_not_ch
     found = {"metadata": {"name": "settings", "uid": "u", "resourceVersion": "1", "managedFields": entries}}
     found = with_record(with_record(found, "one", {("one", LIMIT): wanted}), "three", of_permit)
     assert unknown_fields(orphan_patch(found, PARENT, exists=lambda _uid: True)) == kept
+
+
+CLAIM = {"kind": "PersistentVolumeClaim", "metadata": {"labels": {"a": "1"}}, "spec": {"accessModes": ["ReadWriteOnce"]}}
+
+
+@pytest.mark.parametrize(
+    ("change", "is_edit"),
+    [
+        ({"spec": {"accessModes": ["ReadWriteMany"]}}, True),
+        ({"metadata": {"labels": {"a": "2"}}}, True),
+        ({"metadata": {"annotations": {"a": "1"}}}, True),
+        ({"metadata": {"labels": {"a": "1"}, "annotations": {"b": ""}}}, True),
+        ({"metadata": {"labels": {"a": "1", "copyhold.dev/left-behind": "true"}, "finalizers": ["example.com/pin"]}}, False),
+        ({"metadata": {"labels": {"a": "1"}, "annotations": {"pv.kubernetes.io/bind-completed": "yes"}}}, False),
+        ({"spec": CLAIM["spec"] | {"volumeName": "pv"}, "status": {"phase": "Bound"}}, False),
+    ],
+)
+def test_the_digest_of_a_locked_object_changes_with_each_edit(change, is_edit):
+    assert (locked_digest(CLAIM | change) != locked_digest(CLAIM)) == is_edit

@@ -153,19 +153,46 @@ def test_release_keeps_the_data_without_a_parent(stage, user):
 
 @pytest.mark.e2e
 @pytest.mark.essential
-def test_an_edit_of_an_unlocked_target_is_reported(stage):
+@pytest.mark.parametrize("remedy", ["undo", "delete", "merge"])
+def test_an_edit_of_an_unlocked_target_is_not_protected_silently(stage, remedy):
     stage.manager(**PRODUCTION)
-    groups = [group(config_map("a", {"x": "1"}), binding("alice"), policy=CONFIRM | LOCKED)]
-    parent, space = distribute(stage, *groups)
+    forced = group(config_map("a", {"x": "1"}), binding("alice"), policy=CONFIRM | LOCKED | {"force": True})
+    parent, space, other = distribute(stage, forced, count=2)
     stage.delete(parent)
     stage.api.get(binding(namespace=space)).expect(404)
-    target = config_map("a", namespace=space)
-    editor(stage, space).merge_patch(target, {"data": {"x": "2", "y": "2"}}).expect(200)
-    again = for_tenant(stage, "owner", *groups)
-    shows(stage, again, "Failed", "policy.force")
-    stage.ready(stage.edit(again, resources=[groups[0] | {"policy": CONFIRM | LOCKED | {"force": True}}]))
-    assert stage.read(target)["data"] == {"x": "1", "y": "2"}
-    eventually(lambda: "(.data.y)" in str(stage.read(again)["status"]))
+    tenant, target = editor(stage, space), config_map("a", namespace=space)
+    entries = stage.read(target)["metadata"]["managedFields"]
+    tenant.merge_patch(target, {"data": {"y": "2"}}).expect(200)
+    tenant.merge_patch(target, {"metadata": {"managedFields": entries}}).expect(200)
+    for is_last in (False, True):  # a second removal and revert must not hide the edit
+        again = for_tenant(stage, "owner", forced)
+        shows(stage, again, "Failed", "edited while it was left behind")
+        assert PROTECTED not in stage.read(target)["metadata"]["labels"]
+        assert PROTECTED in stage.read(config_map("a", namespace=other))["metadata"]["labels"]
+        if not is_last:
+            stage.delete(again)
+
+    if remedy == "undo":
+        tenant.merge_patch(target, {"data": {"y": None}}).expect(200)
+    elif remedy == "delete":
+        tenant.delete(target).expect(200)
+    else:
+        again = stage.edit(again, resources=[forced | {"policy": forced["policy"] | {"creation": "Merge"}}])
+    stage.ready(again)
+    after = stage.read(target)
+    assert after["data"] == {"x": "1"} | ({"y": "2"} if remedy == "merge" else {})
+    assert (hold_of(after, again), after["metadata"]["labels"][PROTECTED]) == ("created", "true")
+
+
+@pytest.mark.e2e
+def test_a_parent_that_accepts_existing_objects_names_the_added_fields(stage):
+    stage.manager(**PRODUCTION)
+    merged = group(config_map("a", {"x": "1"}), policy=CONFIRM | LOCKED | {"creation": "Merge"})
+    parent, space = distribute(stage, merged)
+    stage.delete(parent)
+    editor(stage, space).merge_patch(config_map("a", namespace=space), {"data": {"y": "2"}}).expect(200)
+    again = for_tenant(stage, "owner", merged)
+    eventually(lambda: "(.data.y)" in str(stage.read(again).get("status")))
 
 
 @pytest.mark.e2e
