@@ -7,6 +7,7 @@
 | is deleted | at once; a prune role after the targets that need it |
 
 The first two rows also wait for the targets of a template's permits.
+In the last row, a role of `policy.upgrade.roles` also waits for its parent.
 """
 
 import asyncio
@@ -43,6 +44,7 @@ from policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role
 from policy.rbac.root_binding import (
     ROLE_LIST,
     ROLE_NAMESPACES,
+    is_edited_away,
     is_replaced,
     is_stranded,
     main_binding,
@@ -51,6 +53,7 @@ from policy.rbac.root_binding import (
     root_binding,
 )
 from policy.tenancy import terminating
+from policy.upgrade.roles import awaits_parent, is_earlier_output
 
 log = structlog.get_logger("copyhold")
 
@@ -97,7 +100,9 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         self._queue_prune_role(key)
         roles = self._cache.roles_by_parent.setdefault(parent, set())
         if is_present:
-            self._cache.roles[key] = _cached(metadata)
+            self._cache.roles[key] = _cached(metadata) | {
+                "stays_for_parent": is_earlier_output(event.object) and not is_template(parent)
+            }
             roles.add(key)
         else:
             for known in (self._cache.roles, self._outdated, self._served, self._ended):
@@ -152,11 +157,11 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         resource = RBAC_RESOURCES[key.kind]
         try:
             if terminating(manifest):
-                await self._release(key, owner, metadata)
+                await self._release(key, owner, manifest)
             elif await self._has_ended(key, owner, metadata) or await self._is_obsolete(key, owner, metadata):
                 await self._delete(key, metadata)
-            elif is_prune_role(key):  # RBAC needs neither `bind` nor `escalate` for a finalizer
-                is_guarded = await self._guards(key, owner, metadata)
+            else:  # RBAC needs neither `bind` nor `escalate` for a finalizer
+                is_guarded = (is_prune_role(key) or manifest["stays_for_parent"]) and await self._guards(key, owner, metadata)
                 await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=is_guarded)
         except Forbidden as problem:
             log.warning(self.failure, role=str(key), reason=str(problem.reason), message=str(problem))
@@ -174,7 +179,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         return owner in self._cache.template_keys or self._cache.find(owner) is not None
 
     async def _guards(self, key: Key, owner: Key, metadata: Manifest) -> bool:
-        """Whether a prune role needs the finalizer. The cache may lag, or lack the parent's API group."""
+        """Whether a role that outlives its deletion needs the finalizer. The cache may lag, or lack the parent's API group."""
         if self._is_cached(owner):
             return True
         if FINALIZER not in (metadata.get("finalizers") or ()):
@@ -232,32 +237,52 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             self._outdated[key] = metadata["uid"], self._now()
         return self._outdated[key][1]
 
-    async def _release(self, key: Key, owner: Key, metadata: Manifest) -> None:
-        """Let a deleted role end as soon as it may. Only a prune role may wait, whichever has the finalizer."""
-        resource = RBAC_RESOURCES[key.kind]
+    async def _release(self, key: Key, owner: Key, manifest: Manifest) -> None:
+        """Let a deleted role end as soon as it may. The finalizer alone is no reason to wait, because a tenant can add it."""
+        resource, metadata = RBAC_RESOURCES[key.kind], manifest["metadata"]
         if FINALIZER not in (metadata.get("finalizers") or ()):
             if key.kind == "Role":  # it still grants its rules, and a tenant can add a finalizer
                 patch = {"metadata": {"uid": metadata["uid"]}, "rules": None}
                 await self._cluster.merge_patch(resource, key.namespace, key.name, patch)
         elif is_prune_role(key) and not self._is_applied_again(key, metadata) and await self._stays(key, owner, metadata):
             self.later(key, NEEDED_DELAY)
+        elif manifest["stays_for_parent"] and (delay := await self._parent_delay(key, owner, metadata)):
+            self.later(key, delay)
         else:
             await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=False)
+
+    async def _parent_delay(self, key: Key, owner: Key, metadata: Manifest) -> float:
+        """The seconds until the next check of a deleted role that stays for its parent, or 0 if it must end."""
+        if self._must_end(key, owner, metadata):
+            return 0.0
+        now = self._now()
+        # A revert cannot apply a role while it is being deleted, so one that an edit has replaced gets no grace.
+        end = now if is_edited_away(key, self._cache.roles) else parse_time(metadata["deletionTimestamp"]) + GRACE
+        # The cache may lag, or lack the parent's API group.
+        if awaits_parent(self._cache.find(owner), end, now) or awaits_parent(await read_owner(self._cluster, owner), end, now):
+            return min((end - now).total_seconds(), NEEDED_DELAY) if now < end else NEEDED_DELAY
+        return 0.0
+
+    def _must_end(self, key: Key, owner: Key, metadata: Manifest) -> bool:
+        """Whether a tenant can use a deleted or replaced role that has reached its limit, or its namespace is deleted."""
+        parent = self._cache.find(owner)
+        is_exposed = bool(owner.namespace or (parent and exposure(parent, self._cache.tenancy.owner)))
+        return (self._is_late(key, metadata) and is_exposed) or terminating(self._cache.namespaces.get(key.namespace))
+
+    def _is_late(self, key: Key, metadata: Manifest) -> bool:
+        return self._outdated_since(key, metadata) + TENANT_LIMIT <= self._now()
 
     async def _stays(self, key: Key, owner: Key, metadata: Manifest) -> bool:
         """Whether a deleted or replaced role stays for a target."""
         since = self._outdated_since(key, metadata)
-        is_late = self._now() >= since + TENANT_LIMIT
-        parent = self._cache.find(owner)
-        is_exposed = bool(owner.namespace or (parent and exposure(parent, self._cache.tenancy.owner)))
-        if (is_exposed and is_late) or terminating(self._cache.namespaces.get(key.namespace)):
+        if self._must_end(key, owner, metadata):
             return False
         if not is_prune_role(key):
             return is_template(owner) and await self._checks.has_permits(owner)
 
         if is_template(owner):  # it may be deleted too, so the records show an exposed runner
             homes = {runner.partition("/")[0] for runner in await self._checks.waiting_runners(key, owner)}
-            is_needed = any(not is_late or home not in self._cache.tenancy.owner for home in homes)
+            is_needed = any(not self._is_late(key, metadata) or home not in self._cache.tenancy.owner for home in homes)
         else:
             is_needed = await self._checks.is_needed(key, owner)
         self._note_need(key, owner, is_needed=is_needed and key in self._cache.roles)

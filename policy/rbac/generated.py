@@ -6,13 +6,12 @@ from datetime import timedelta
 from apis.copyhold import globalresourcepermittemplate, resourcepermittemplate
 from apis.intent import Family
 from apis.kind import EVERY, Kind, Parent, parents
-from apis.meta import GROUP, Key, Manifest
+from apis.meta import GENERATED, GROUP, Key, Manifest
 from policy.tenancy import labels_of
 
 TEMPLATES = (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)
 """The kinds that have roles, and no targets of their own."""
 
-GENERATED = f"{GROUP}/generated"
 MANAGED_BY = "app.kubernetes.io/managed-by"
 
 LABELS = {GENERATED: "true", MANAGED_BY: "copyhold-rbac"}
@@ -32,13 +31,16 @@ KEEP_ANNOTATIONS = {
 """The annotations of a prune role and its binding, which the controller deletes. A tool would wait for `FINALIZER`."""
 
 FINALIZER = f"{GROUP}/prune-first"
-"""It keeps a prune role that kubectl deletes. It is not printed, because Git would bring it back after an uninstall."""
+"""It keeps a prune role that kubectl deletes, and the roles of `policy.upgrade.roles`.
+
+It is not printed, because Git would bring it back after an uninstall.
+"""
 
 ENDS_WITH_PARENT = f"{GROUP}/ends-with-parent"
 """The annotation with which `apply` and `delete` ask the controller to delete a role after its parent."""
 
 GRACE = timedelta(seconds=30)
-"""How long a role waits for the root binding that lists it. A tool applies one object after the other."""
+"""How long a role waits for the root binding that lists it, or for its parent's deletion. A tool writes objects in turn."""
 
 TENANT_LIMIT = timedelta(minutes=10)
 """How long an old role stays if a tenant can use it. The tenant could otherwise keep it by blocking a removal."""

@@ -25,4 +25,5 @@ until the next edit. `tests/policy/upgrade/test_boundary.py` lists the exception
 | 0.4.0, 0.5.0 | lists of the fields that end with a permit, in place of their earlier values | `annotations` |
 | up to 0.5.0 | follow-up permits without `firstUid` | `follow_ups` |
 | up to 0.6.0 | a status without `addsSystemNamespaces`; no `kube-*` namespaces in `deployedNamespaces` | `parents` |
+| up to 0.6.0 | generated roles without their own label, whose prune roles do not suffice alone | `roles` |
 """

@@ -3,7 +3,8 @@
 import pytest
 
 from apis.kind import EVERY, Parent, parents
-from policy.rbac.generated import ANNOTATIONS, GENERATED, MANAGED_BY, TEMPLATES, is_generated, parent_of_role, role_name
+from apis.meta import GENERATED
+from policy.rbac.generated import ANNOTATIONS, MANAGED_BY, TEMPLATES, is_generated, parent_of_role, role_name
 
 ROLE = "copyhold:globaltenantresource:app"
 

@@ -7,10 +7,10 @@ import pytest
 
 from apis.copyhold.globaltenantresource import KIND
 from apis.kind import Parent
-from apis.meta import CONFIRM_PRUNE, Ref
+from apis.meta import CONFIRM_PRUNE, GENERATED, Ref
 from policy.findings.collect import findings
 from policy.kube.timestamps import format_time
-from policy.rbac.generated import ENDS_WITH_PARENT, FINALIZER, GENERATED, LABELS, MANAGED_BY
+from policy.rbac.generated import ENDS_WITH_PARENT, FINALIZER, LABELS, MANAGED_BY
 from policy.rbac.permissions import PRUNING, permissions_of
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING
