@@ -84,7 +84,7 @@ async def _confirm_left(cluster: ApiCluster, request: Request, unread: Problem |
         say(f"copyhold: {container} stays, because it contains {some(sorted(map(str, contents)))}: {remedy}")
     if request.dry_run:
         return 0
-    if left.objects and not await _delete_left(cluster, request, parent, chosen):
+    if left.objects and not await _delete_left(cluster, request, parent, left):
         return 1
     return NEEDS_USER if left.kept else 0
 
@@ -103,13 +103,15 @@ async def _read_left(cluster: ApiCluster, request: Request, parent: Parent) -> L
     return await deletable(cluster, left)
 
 
-async def _delete_left(cluster: ApiCluster, request: Request, parent: Parent, chosen: Confirmation) -> bool:
+async def _delete_left(cluster: ApiCluster, request: Request, parent: Parent, left: LeftData) -> bool:
     """Ask, and delete the listed objects. Returns whether all are deleted."""
+    chosen = left_confirmation(left.objects)
     if not ask(f"Confirm {counted(len(chosen.removals), 'removal')}?", yes=request.yes):
         return False
-    left = await _read_left(cluster, request, parent)
-    if left_confirmation(left.objects).digest != chosen.digest:
-        raise Blocked(Reason.STALE, f"{parent}: nothing was confirmed, because the removals have changed: review them again")
+    if not request.yes:  # the question may have been open for a long time
+        left = await _read_left(cluster, request, parent)
+        if left_confirmation(left.objects).digest != chosen.digest:
+            raise Blocked(Reason.STALE, f"{parent}: nothing was confirmed, because the removals have changed: review them again")
     failures = await delete_left(cluster, left.objects)
     for key, problem in failures:
         say(f"copyhold: {key} is not deleted: {problem}")
