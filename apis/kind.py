@@ -134,6 +134,13 @@ class Parent:
     kind: Kind
     object: Manifest
 
+    @classmethod
+    def named(cls, kind: Kind, namespace: str, name: str, uid: str = "") -> "Parent":
+        """A parent that has only its identity, and may not exist. A cluster-scoped kind ignores the namespace."""
+        metadata = {"name": name, "namespace": namespace if kind.namespaced else "", "uid": uid}
+        stated = {field: value for field, value in metadata.items() if value}
+        return cls(kind, {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": stated})
+
     @property
     def _metadata(self) -> Mapping[str, Any]:
         return self.object.get("metadata") or {}

@@ -17,7 +17,6 @@ from manager.cli.common import plain
 from manager.cli.watching import first_version
 from manager.kube.client import ApiCluster
 from policy.kube.conditions import ready_of
-from policy.removal.left_data import named_parent
 from policy.rollout.messages import stage_name, user_step
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.steering import is_current
@@ -37,7 +36,7 @@ def parent_named(cluster: ApiCluster, text: str, namespace: str) -> Parent:
     kind = next((candidate for candidate in KINDS if candidate.is_called(word or ("tr" if namespace else "gtr"))), None)
     if kind is None or not name:
         raise click.UsageError(f"{text!r} names no GlobalTenantResource or TenantResource: write NAME, gtr/NAME or tr/NAME")
-    return named_parent(kind, (namespace or cluster.client.endpoint.namespace or "default") if kind.namespaced else "", name)
+    return Parent.named(kind, namespace or cluster.client.endpoint.namespace or "default", name)
 
 
 async def find_parent(cluster: ApiCluster, text: str, namespace: str) -> Parent:

@@ -74,7 +74,7 @@ def account_key(template: str) -> Key:
 
 def binder_of(template: str) -> Parent:
     """The GlobalTenantResource of an offer, with only its name."""
-    return Parent(BINDER, {"apiVersion": BINDER.api_version, "kind": BINDER.kind, "metadata": {"name": derived_name(template)}})
+    return Parent.named(BINDER, "", derived_name(template))
 
 
 def is_part_of(parent: Parent, template: str) -> bool:

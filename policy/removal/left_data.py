@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Sequence
 
 from apis.copyhold import globaltenantresource, tenantresource
-from apis.kind import Kind, Parent
+from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref
 from apis.values import value_class
 from policy.removal.containers import is_container, unrecorded_stay
@@ -35,13 +35,7 @@ def left_object(manifest: Manifest) -> LeftObject | None:
         return None
     word, _, place = origin.title.partition("/")
     namespace, _, name = place.partition("/")
-    return LeftObject(named_parent(_KINDS[word], namespace, name, origin.parent), manifest) if word in _KINDS else None
-
-
-def named_parent(kind: Kind, namespace: str, name: str, uid: str = "") -> Parent:
-    """A parent that may not exist."""
-    metadata = {"name": name, "uid": uid} | ({"namespace": namespace} if namespace else {})
-    return Parent(kind, {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": metadata})
+    return LeftObject(Parent.named(_KINDS[word], namespace, name, origin.parent), manifest) if word in _KINDS else None
 
 
 def left_digest(objects: Iterable[LeftObject]) -> str:

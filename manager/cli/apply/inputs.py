@@ -70,10 +70,7 @@ async def named_parent(session: Session, text: str, options: Options) -> Parent:
     for kind in kinds(EVERY):
         has_form = all(names) and 1 <= len(names) <= 1 + kind.namespaced
         if has_form and kind.is_called(word) and (kind.group, kind.kind) in served and not kind.traits.temporary:
-            metadata = {"name": names[-1]}
-            if kind.namespaced:
-                metadata["namespace"] = names[0] if names[1:] else namespace_of(options)
-            found.append(Parent(kind, {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": metadata}))
+            found.append(Parent.named(kind, names[0] if names[1:] else namespace_of(options), names[-1]))
     found = [parent for parent in found if takes(parent.object)]
     if not found:
         remedy = "write KIND/NAME, as in gtr/baseline; `kubectl get gtr` also lists the parents of copies"

@@ -9,6 +9,7 @@ from functools import partial
 
 import click
 
+from apis.kind import Parent
 from apis.problems import Blocked, Gone, Unavailable
 from apis.reasons import Reason
 from apis.values import value_class
@@ -24,7 +25,6 @@ from manager.common.frontends import report_retry
 from manager.kube.client import ApiCluster
 from manager.kube.clock import ServerTime
 from policy.findings.collect import KINDS
-from policy.removal.left_data import named_parent
 
 PERIOD = 10.0
 """Seconds between two reports of a watch without events. The controller's health and some findings depend on the time."""
@@ -82,7 +82,7 @@ async def _read_left(cluster: ApiCluster, sources: list[Source], request: Reques
     if not source.kind.traits.has_groups or source.kind.lower is None:
         return LeftData()
     left = await find_left_data(cluster, "", source.namespace or home)
-    return left.of(named_parent(source.kind, source.namespace, source.name))
+    return left.of(Parent.named(source.kind, source.namespace, source.name))
 
 
 def _readable(sources: list[Source], namespace: str) -> list[Source]:

@@ -37,8 +37,7 @@ def named(text: str, namespace: str) -> Parent:
         parts.insert(0, namespace)
     if kind is None or len(parts) != 1 + kind.namespaced or not all(parts):
         raise Invalid(Reason.INVALID, f"{text}: names no replication: write gtr/NAME or tr/NAMESPACE/NAME")
-    metadata = dict(zip(("name", "namespace"), reversed(parts), strict=False))
-    return Parent(kind, {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": metadata})
+    return Parent.named(kind, parts[0], parts[-1])
 
 
 async def read(reader: ClusterReader, parent: Parent, kind: Kind | None = None) -> Parent | None:
