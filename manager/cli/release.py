@@ -140,7 +140,7 @@ async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str
 
 async def _release_many(cluster: ApiCluster, namespace: str, parent: str, *, delete: bool, yes: bool) -> int:
     from apis.meta import MANAGED, PARENT_PREFIX
-    from manager.client.install.left_behind import clean_up, remedies, select
+    from manager.client.install.release_all import clean_up, remedies, select
     from manager.client.install.search import search
     from policy.plan.messages.failures import counted
     from policy.removal.left_behind import Cleanup

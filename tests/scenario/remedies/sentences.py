@@ -14,7 +14,7 @@ KUBERNETES = ("manager/apimachinery/", "manager/embedded/", "policy/cel/")
 PARENTS = re.compile(
     r"policy/(account|tenancy|inventory|record_index|apply/|health/|plan/|rbac/|removal/|rollout/|ssa/|upgrade/parents)"
     r"|policy/(\w+/plan_hooks|stakater/v1apply|permits/(overrides|revocation/leftovers))"
-    r"|manager/(admission/|controller/|dryrun/|reconcile/|client/(apply/|inspect/(?!explain)|install/(release|left_behind)))"
+    r"|manager/(admission/|controller/|dryrun/|reconcile/|client/(apply/|inspect/(?!explain)|install/release))"
     r"|manager/(permits/targets/|hand_over)"
     r"|manager/cli/(apply/|plan|rbac|release)"
 )
