@@ -313,9 +313,9 @@ class _Builder:
             place = f"spec.{account_field(subject)}"
             self._warn(subject, f"others use the default {title} too, and get these permissions: set {place} to avoid that")
         # An apply of a bare ServiceAccount would remove fields from one that another manifest defines.
-        live = await self.planner.reader.get(SERVICE_ACCOUNTS, identity.namespace, identity.name, metadata=True)
+        live = await self.planner.reader.get(SERVICE_ACCOUNTS, identity.namespace, identity.name)
         shipped = identity.name == "default" or identity == Identity(accounts.manager_namespace, _SHIPPED[family])
-        if not shipped and (live is None or is_generated(live | {"kind": SERVICE_ACCOUNTS.kind})):
+        if not shipped and (live is None or is_generated(live)):
             self._print(rbac_object("ServiceAccount", identity.name, identity.namespace))
         return identity
 
