@@ -14,6 +14,7 @@ from policy.kube.timestamps import parse_time
 from policy.permits.audit.excess import REMAINS, WIDENED, excess_of
 from policy.permits.exceptions import overrides_of
 from policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, active_of, ending
+from policy.permits.reasons import REQUEST_AGAIN
 
 REMAINS_URGENT = timedelta(days=1)
 """After this time, remaining objects are only a note. The search is not repeated, so their deletion cannot end the finding."""
@@ -55,13 +56,14 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
     created = parse_time(permit.object["metadata"]["creationTimestamp"])
     finding = partial(Finding, subject=permit, places=Places((permit.namespace,)))
     is_blocked = ready.get("status") == "False" and ready.get("reason") not in (Reason.PROGRESSING, *ENDED)
+    is_superseded = ready.get("reason") == Reason.SUPERSEDED
     overridden = overrides_of(permit.status)
 
     if not phase:
         yield unobserved(permit, created, now)
     elif ending(permit.object, now):
         ended = _ended_at(permit) or created
-        if is_blocked or now - ended >= GRACE:
+        if (is_blocked and not is_superseded) or now - ended >= GRACE:
             yield finding(
                 urgency=Urgency.ACCESS,
                 reason=Reason.REVOCATION_INCOMPLETE,
@@ -77,7 +79,8 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
             yield _exception(permit, summary, "Check that the controller runs.")
     elif is_blocked:
         failure = of_condition(permit, ready, Urgency.FAILED, _command("show", permit), Places((permit.namespace,)))
-        yield replace(failure, remedy="Correct the cause and retry the permit, or end it." if phase == Phase.FAILED else "")
+        remedy = "Correct the cause and retry the permit, or end it." if phase == Phase.FAILED else ""
+        yield replace(failure, remedy=REQUEST_AGAIN if is_superseded else remedy)
     elif phase in UNDECIDED:
         spec = permit.object["spec"]
         requester = (spec.get("requester") or {}).get("name", "A user")

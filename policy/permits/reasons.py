@@ -15,6 +15,9 @@ APPROVAL_INVALID = "ApprovalInvalid"
 REQUESTER_NOT_PERMITTED = "RequesterNotPermitted"
 """The reason of a permit that did not start, because its requester may no longer request permits."""
 
+REQUEST_AGAIN = "If the value is still needed, request the permit again."
+"""The remedy for the reason Superseded."""
+
 
 class TransitionReason(StrEnum):
     """Reasons that name no actor."""
@@ -37,6 +40,7 @@ class TransitionReason(StrEnum):
     GRANTS_CHANGED = "GrantsChanged"  # the permissions differ from the approved ones
     APPROVAL_RULES_CHANGED = "ApprovalRulesChanged"  # the approvals do not satisfy the current template
     GRANTS_WIDENED = "GrantsWidened"  # a role has gained permissions while the permit is Active
+    SUPERSEDED = "Superseded"  # another client has changed a field of the Active permit
     REVOCATION_INCOMPLETE = "RevocationIncomplete"  # targets are not revoked after the end
     REVOCATION_COMPLETED = "RevocationCompleted"  # those targets are revoked now
     ACCESS_MAY_REMAIN = "AccessMayRemain"  # objects from the time of the permit can grant access

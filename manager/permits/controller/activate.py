@@ -142,14 +142,17 @@ async def activate(ctx: ReconcileContext, state: ParentState, permits: Permits, 
 
 
 async def keep(ctx: ReconcileContext, state: ParentState, permits: Permits, write: Save) -> tuple[StepOutcome, Result]:
-    """Repair drift. A failure is reported in the status, and does not end the permit."""
+    """Repair drift. A failure or a superseded value is reported in the status, and does not end the permit."""
     problem, result = await _apply(ctx, state, permits, write)
     status, now = without_inventory(state.parent.status), ctx.clock.now()
     bad = [record for record in state.records.values() if not record.ok]
+    superseded = _describe_failures([record for record in state.records.values() if record.reason == Reason.SUPERSEDED])
+    step = manager_steps.supersede(status, superseded) if superseded else None
     if problem is not None or bad:
         reason, message = (problem.reason, str(problem)) if problem is not None else (bad[0].reason, _describe_failures(bad))
-        return StepOutcome(with_ready(status, now, "False", reason, message), again=30.0), result
-    return StepOutcome(with_ready(status, now, *READY_BY_PHASE[Phase.ACTIVE])), result
+        return StepOutcome(with_ready(status, now, "False", reason, message), step, again=30.0), result
+    ready = ("False", Reason.SUPERSEDED, superseded) if superseded else READY_BY_PHASE[Phase.ACTIVE]
+    return StepOutcome(with_ready(status, now, *ready), step), result
 
 
 async def _apply(

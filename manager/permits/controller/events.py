@@ -47,6 +47,7 @@ BY_REASON = MappingProxyType(
         TransitionReason.APPROVAL_LAPSED: (EventType.WARNING, Reason.EXPIRED),
         TransitionReason.SIGNING_KEY_UNKNOWN: (EventType.WARNING, Reason.EXPIRED),
         TransitionReason.GRANTS_WIDENED: (EventType.WARNING, Reason.GRANTS_WIDENED),
+        TransitionReason.SUPERSEDED: (EventType.WARNING, Reason.SUPERSEDED),
         TransitionReason.REVOCATION_INCOMPLETE: (EventType.WARNING, Reason.REVOCATION_INCOMPLETE),
         TransitionReason.ACCESS_MAY_REMAIN: (EventType.WARNING, Reason.ACCESS_MAY_REMAIN),
         TransitionReason.SEARCH_INCOMPLETE: (EventType.WARNING, Reason.ACCESS_MAY_REMAIN),

@@ -9,11 +9,11 @@ from apis.copyhold.resourcepermit import TemplateKind
 from apis.meta import Manifest
 from policy.permits.notifications.chat_grants import grant_lines, risk_labels
 from policy.permits.notifications.chat_text import Bold, Line, Link, Quote, listed
-from policy.permits.notifications.notification import REMINDERS, Event, Notification
+from policy.permits.notifications.notification import REMINDERS, WHILE_ACTIVE, Event, Notification
 from policy.permits.notifications.summary import length_of, shorten
 from policy.permits.permissions.access import for_review
 from policy.permits.permissions.roles import RoleKey
-from policy.permits.reasons import TransitionReason
+from policy.permits.reasons import REQUEST_AGAIN, TransitionReason
 from policy.permits.revocation.sessions import OPEN_SESSIONS
 
 CHAT_EVENTS = frozenset(Event) - {Event.CREATED, Event.ACTIVE, Event.RETRYING}
@@ -137,7 +137,7 @@ def _approvers(data: Manifest) -> list[str]:
 def _finding(message: Notification) -> Iterator[Line]:
     if message.data.get("unverified"):
         yield ("Only the end is verified. A replaced or unknown key signed the request and its approvals.",)
-    if message.event is Event.WIDENED or message.data.get("outcome"):
+    if message.event in WHILE_ACTIVE.values() or message.data.get("outcome"):
         yield "Finding: ", Quote((message.data.get("outcome") or message.data["transition"])["message"], _FINDING_BYTES)
 
 
@@ -170,7 +170,7 @@ def _details(message: Notification) -> Iterator[Line]:
         yield "Cause: ", Quote(f"{blocked['reason']}: {blocked['message']}", 600)
     automatic = by_system and message.event is Event.APPROVED
     for label, text, limit, wanted in (
-        ("Message", transition.get("message"), 400, not automatic and message.event not in (*REMINDERS, Event.WIDENED)),
+        ("Message", transition.get("message"), 400, not automatic and message.event not in (*REMINDERS, *WHILE_ACTIVE.values())),
         ("Parameters", data["params"] and json.dumps(data["params"], ensure_ascii=False), 400, is_unreviewed(message)),
         ("Extends", data["extends"], 120, True),
         ("Start", data["start"], 40, data["end"] or message.event in (*_REVIEWS, Event.APPROVED)),
@@ -190,6 +190,8 @@ def _next_step(message: Notification) -> Iterator[Line]:
         yield "The requester can extend it: ", _command(data, "extend", "--duration", data["duration"] or "1h")
     if message.event is Event.WIDENED:
         yield "To end it: ", _command(data, "expire")
+    if message.event is Event.SUPERSEDED:
+        yield (REQUEST_AGAIN,)
     if data.get("followUp"):
         yield "The follow-up ", Quote(data["followUp"], 260), " continues the access."
     elif data.get("openSessions"):

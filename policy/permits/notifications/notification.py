@@ -9,7 +9,7 @@ from policy.permits.reasons import TransitionReason
 
 
 class Event(StrEnum):
-    """The type of a notification. For a transition, it is the new phase, or `widened`."""
+    """The type of a notification. For a transition, it is the new phase, `widened` or `superseded`."""
 
     CREATED = "created"
     REQUESTED = "requested"
@@ -20,6 +20,7 @@ class Event(StrEnum):
     RETRYING = "retrying"
     EXPIRED = "expired"
     WIDENED = "widened"
+    SUPERSEDED = "superseded"
     REMINDER = "reminder"
     EXPIRING = "expiring"
     BLOCKED = "blocked"
@@ -27,6 +28,9 @@ class Event(StrEnum):
 
 REMINDERS = frozenset({Event.REMINDER, Event.EXPIRING, Event.BLOCKED})
 """The types that no transition causes (`policy.permits.notifications.reminders`)."""
+
+WHILE_ACTIVE = {TransitionReason.GRANTS_WIDENED: Event.WIDENED, TransitionReason.SUPERSEDED: Event.SUPERSEDED}
+"""The types of the entries that report a finding about an Active permit, by their reason."""
 
 
 @value_class
@@ -47,7 +51,7 @@ class Notification:
     def of(cls, summary: Manifest) -> "Notification":
         """The notification about the transition of a summary."""
         transition = summary["transition"]
-        event = Event.WIDENED if transition["reason"] == TransitionReason.GRANTS_WIDENED else Event(transition["type"].lower())
+        event = WHILE_ACTIVE.get(transition["reason"]) or Event(transition["type"].lower())
         return cls(event, transition["hash"], transition["timestamp"], summary)
 
     def in_cluster(self, name: str) -> "Notification":

@@ -16,7 +16,7 @@ from apis.reasons import Reason
 from apis.values import value_class
 from policy.kube.conditions import ready_of
 from policy.kube.timestamps import LATEST, format_time, later, parse_time
-from policy.permits.notifications.notification import Event, Notification
+from policy.permits.notifications.notification import WHILE_ACTIVE, Event, Notification
 from policy.permits.notifications.subscription import Subscription
 from policy.permits.notifications.summary import summarize
 from policy.permits.phases.extension import ended_early
@@ -47,7 +47,7 @@ class Reminder:
 def anchor_of(permit: Manifest) -> Manifest | None:
     """The transition that began the permit's current wait. Entries that do not affect the wait are skipped."""
     transitions = reversed((permit.get("status") or {}).get("transitions") or ())
-    skipped = (TransitionReason.APPROVAL_RECORDED, TransitionReason.GRANTS_WIDENED)
+    skipped = (TransitionReason.APPROVAL_RECORDED, *WHILE_ACTIVE)
     return next((each for each in transitions if each["reason"] not in skipped), None)
 
 

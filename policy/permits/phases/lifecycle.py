@@ -27,6 +27,7 @@
 | any but Expired | Expired | user | | ExpiredBy<Type> |
 | any but Denied, Expired | Expired | controller | a key that signed it is no longer trusted | SigningKeyUnknown |
 | Active | Active | controller | a role gains permissions (`policy.permits.permissions.widening`) | GrantsWidened |
+| Active | Active | controller | another client's value wins over the permit's, for the first time | Superseded |
 | Expired | Expired | controller | access may remain (`policy.permits.revocation.outcome`) | one of `reasons.OUTCOMES` |
 
 A user requests a transition by writing `status.phase`, and `apply_request` computes the new status from the stored one. The

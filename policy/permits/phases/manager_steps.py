@@ -6,6 +6,7 @@ from apis.copyhold.duration import extended_seconds
 from apis.copyhold.permitstatus import FailureStage, Phase
 from apis.meta import Manifest
 from apis.reasons import Reason
+from policy.kube.conditions import cut
 from policy.kube.timestamps import format_time, later, parse_time
 from policy.permits import reasons
 from policy.permits.approval.actors import SYSTEM, requester_of
@@ -107,6 +108,14 @@ def activate(status: Manifest, now: datetime) -> Stepped:
         raise ValueError("the permit has not begun")
     until = status["active"].get("until", "")
     return enter_phase(status, Phase.ACTIVE, now), Transition(Phase.ACTIVE, SYSTEM, TransitionReason.ACTIVATED, until=until)
+
+
+def supersede(status: Manifest, message: str) -> Transition | None:
+    """The entry for the first value that another client has changed. Later ones get none, so a client cannot fill the trail."""
+    _require_phase(status, Phase.ACTIVE)
+    if any(each["reason"] == TransitionReason.SUPERSEDED for each in status["transitions"]):
+        return None
+    return Transition(Phase.ACTIVE, SYSTEM, TransitionReason.SUPERSEDED, cut(message, 2000), active_of(status).get("until", ""))
 
 
 def send_back(status: Manifest, reason: str, message: str, snapshot: Snapshot, now: datetime) -> Stepped:

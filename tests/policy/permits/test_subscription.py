@@ -44,8 +44,8 @@ def test_an_entry_that_matches_nothing_is_reported_by_its_position() -> None:
 @pytest.mark.parametrize(
     ("form", "values", "events"),
     [
-        (Format.JSON, {}, "created requested approved denied active failed retrying expired widened"),
-        (Format.SLACK, {}, "requested approved denied failed expired widened blocked"),
+        (Format.JSON, {}, "created requested approved denied active failed retrying expired widened superseded"),
+        (Format.SLACK, {}, "requested approved denied failed expired widened superseded blocked"),
         (Format.JSON, {"events": "blocked", "warnBefore": "5m"}, "blocked expiring"),
         (Format.TEAMS, {"events": "reminder", "remindAfter": "1d"}, "reminder"),
     ],
