@@ -88,6 +88,7 @@ class Reason(StrEnum):
     REVIEWER_ROLE_MISSING = "ReviewerRoleMissing"  # no reviewer role is bound to one of the approvers
     PRUNE_ROLE_MISSING = "PruneRoleMissing"  # the deletion of a runner's role would keep the targets of its permits
     JOB_QUOTA_LOW = "JobQuotaLow"  # a ResourceQuota may refuse the Job of `failSafe`
+    ATOMIC_FIELD_UNPROTECTED = "AtomicFieldUnprotected"  # a group replaces a whole list or map with `protect: false`
 
     # Events of a permit. The Event's `action` is the exact reason of the transition.
     CREATED = "Created"

@@ -4,7 +4,7 @@ Nodes are shared, so a recursive schema such as JSONSchemaProps is a single node
 structural schemas (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/).
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
@@ -60,3 +60,20 @@ class Schema:
 
 ANYTHING = Schema(preserve_unknown=True)
 """Accepts any value. For server-side apply, each key of a map is a separate field, and any other value is atomic."""
+
+
+def atomic_fields(schema: Schema, value: Any, path: str = "") -> Iterator[str]:
+    """The paths of the non-empty lists and maps in an object that server-side apply treats as one value."""
+    for name, part in value.items() if isinstance(value, dict) else ():
+        node = schema.child(name) or (ANYTHING if schema.preserve_unknown else None)
+        if node is None or not part:
+            continue
+        place = f"{path}.{name if name.isprintable() else '*'}"  # the placeholder of a computed key is not printable
+        is_list = node.type == "array" or isinstance(part, list)
+        if node.atomic or (is_list and node.list_type is ListType.ATOMIC):
+            yield place
+        elif not is_list:
+            yield from atomic_fields(node, part, place)
+        elif node.items is not None and isinstance(part, list):
+            for item in part:
+                yield from atomic_fields(node.items, item, f"{place}[*]")

@@ -1,8 +1,9 @@
-"""Polls what no watch reports about a Ready permit template: permissions, and the use of quotas.
+"""Polls what no watch reports about a Ready permit template: permissions, the use of quotas, and the schemas of its targets.
 
 The checks have their own queue, so that the requests for one tenant's templates do not delay the status of other templates.
 """
 
+import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
 from math import inf
@@ -11,9 +12,12 @@ from time import monotonic
 import structlog
 
 from apis.kind import Parent
-from apis.meta import Manifest
+from apis.meta import Manifest, split_api_version
 from apis.problems import Blocked, Problem
 from apis.reasons import Reason
+from manager.apimachinery.crd.structural import from_crd_version
+from manager.apimachinery.kinds import openapi
+from manager.apimachinery.meta.schema import Schema, atomic_fields
 from manager.common.pacing import paced
 from manager.controller.cache import Cache
 from manager.controller.status_loop import StatusLoop
@@ -21,14 +25,17 @@ from manager.dryrun.template_outline import outlined
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
 from manager.kube.permissions import is_allowed, review_status
-from manager.kube.resources import QUOTAS, RBAC_RESOURCES
+from manager.kube.resources import CRDS, QUOTAS, RBAC_RESOURCES
 from manager.permits.controller.runners import Runners
 from manager.permits.validation.template import GLOBAL, KINDS, selects
 from policy.permits.phases.schedule import UNDECIDED
 from policy.permits.templates.template_warnings import (
     WARNINGS,
+    atomic_warning,
     identity_of,
+    is_unprotected_merge,
     job_shortage,
+    plain_targets,
     prune_role_warning,
     quota_warning,
     review_permissions,
@@ -93,6 +100,7 @@ class TemplateChecks(StatusLoop[str]):
             self._store(key, Reason.REVIEWER_ROLE_MISSING, await self._check_approvers(manifest))
             self._store(key, Reason.JOB_QUOTA_LOW, await self._check_quotas(manifest))
             self._store(key, Reason.PRUNE_ROLE_MISSING, await self._check_revocation(manifest))
+            self._store(key, Reason.ATOMIC_FIELD_UNPROTECTED, await self._check_protection(manifest))
         except Problem as problem:
             log.warning("template not checked", template=KINDS[manifest["kind"]].title(manifest), message=str(problem))
 
@@ -159,6 +167,30 @@ class TemplateChecks(StatusLoop[str]):
         except Blocked:  # its CRD is not installed yet
             return False
         return await is_allowed(self._cluster, {"verb": verb, "group": resource.group, "resource": resource.plural})
+
+    async def _check_protection(self, template: Manifest) -> str:
+        schemas: dict[tuple[str, str], Schema] = {}
+        found = []
+        for position, written in enumerate(KINDS[template["kind"]].parse(template).spec.resources):
+            if is_unprotected_merge(group := written.lower(position)):
+                for target in plain_targets(await asyncio.to_thread(outlined, group)):  # a tenant chooses the size of the text
+                    kind = target["apiVersion"], target["kind"]
+                    schemas[kind] = schemas.get(kind) or await self._schema(*kind) or Schema()
+                    found += [(position, target["kind"], path) for path in atomic_fields(schemas[kind], target)]
+        return atomic_warning(found)
+
+    async def _schema(self, api_version: str, kind: str) -> Schema | None:
+        """The shipped schema or that of the CRD. The server's OpenAPI documents take tens of megabytes to parse."""
+        group, version = split_api_version(api_version)
+        if shipped := openapi.definition(group, version, kind):
+            return shipped
+        try:
+            resource = await self._cluster.resource(api_version, kind)
+        except Blocked:  # its CRD is not installed yet
+            return None
+        crd = await self._cluster.get(CRDS, "", f"{resource.plural}.{group}")
+        versions = crd["spec"]["versions"] if crd else ()
+        return next((from_crd_version(each) for each in versions if each["name"] == version), None)
 
     async def _namespaces(self, template: Manifest) -> list[str]:
         if template["kind"] != GLOBAL:

@@ -1,4 +1,4 @@
-"""What can stop the permits of a Ready template, or their end: missing roles, and a quota that has no room for a timer."""
+"""What can stop the permits of a Ready template, or their end: missing roles, a full quota, and an unprotected list or map."""
 
 from collections.abc import Iterable, Mapping, Sequence
 
@@ -13,7 +13,13 @@ from policy.permits.notifications.summary import joined
 from policy.rbac.needs import target_kind, targets_of
 from policy.rbac.permissions import BINDINGS, ROLES
 
-WARNINGS = (Reason.REVIEWER_ROLE_MISSING, Reason.JOB_QUOTA_LOW, Reason.ACCOUNT_EXPOSED, Reason.PRUNE_ROLE_MISSING)
+WARNINGS = (
+    Reason.REVIEWER_ROLE_MISSING,
+    Reason.JOB_QUOTA_LOW,
+    Reason.ACCOUNT_EXPOSED,
+    Reason.PRUNE_ROLE_MISSING,
+    Reason.ATOMIC_FIELD_UNPROTECTED,
+)
 """The types of the conditions that a template has while the warning applies."""
 
 _JOBS = "count/jobs.batch"
@@ -78,14 +84,18 @@ def quota_warning(template: Manifest, namespaces: Sequence[str], shortages: Mapp
     )
 
 
+def plain_targets(group: Group) -> list[Manifest]:
+    """The targets of an outlined group that have a fixed kind, except roles and bindings."""
+    return [target for target in targets_of(group) if target_kind(target) not in {None, *ROLES, *BINDINGS}]
+
+
 def revocation_verbs(groups: Iterable[Group]) -> set[tuple[str, str, str]]:
     """The apiVersion and the kind of each target except roles and bindings, with the verb that revokes it."""
     found = set()
     for group in groups:
         is_deleted = group.policy.creation is Creation.OWNER and group.policy.deletion is not Deletion.ORPHAN
-        for target in targets_of(group):
-            if target_kind(target) not in {None, *ROLES, *BINDINGS}:
-                found.add((target["apiVersion"], target["kind"], "delete" if is_deleted else "patch"))
+        for target in plain_targets(group):
+            found.add((target["apiVersion"], target["kind"], "delete" if is_deleted else "patch"))
     return found
 
 
@@ -96,4 +106,20 @@ def prune_role_warning(argument: str, kinds: Iterable[str]) -> str:
         f"its changes to objects of kind {joined(sorted(kinds), 600)} stay after the end: "
         f"apply the output of `copyhold rbac {argument}`, or add the kinds to the chart value permits.kinds, "
         "which lets the controller change and delete all such objects"
+    )
+
+
+def is_unprotected_merge(group: Group) -> bool:
+    """Whether other clients can edit the fields that the group sets in existing objects."""
+    return group.policy.creation is Creation.MERGE and not group.policy.protect
+
+
+def atomic_warning(fields: Iterable[tuple[int, str, str]]) -> str:
+    """The message for atomic fields, each as the position of its group, the target's kind and its path. May be empty."""
+    places = sorted({f"spec.resources[{position}] sets the {kind} field {path}" for position, kind, path in fields})
+    if not places:
+        return ""
+    return (
+        f"{joined(places, 600)}: Kubernetes treats such a list or map as one value, so if a user edits it during a permit, "
+        "the permit's entries stay after the end: remove policy.protect: false from the group to keep the default protection"
     )

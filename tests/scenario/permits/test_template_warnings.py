@@ -11,6 +11,7 @@ from manager.permits.controller import template_checks
 from manager.permits.validation.template import KINDS
 from policy.findings.collect import findings
 from tests.support.api import eventually, ref
+from tests.support.library import GROUP, define, definition
 from tests.support.permits import role_binding
 from tests.support.printed_rbac import apply_printed, printed_rbac
 from tests.support.rbac import in_force
@@ -88,6 +89,31 @@ def test_a_template_warns_until_its_targets_can_be_revoked_without_its_role(perm
     stage.grant(Identity("copyhold-system", "copyhold"), [rule])
     eventually(lambda: not warnings(permits, listed))
     assert not warnings(permits, safe)
+
+
+def test_a_template_warns_until_it_protects_a_whole_list(permits):
+    stage = permits.stage
+    define(stage.api, definition())
+    stage.manager(permits=True)
+    merge = {"creation": "Merge", "force": True}
+    policy = ref("networking.k8s.io/v1", "NetworkPolicy", "web") | {"spec": {"ingress": [{"ports": [{"port": 80}]}]}}
+    text = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec:\n  template:\n    spec:\n"
+    text += "      nodeSelector: {{ {'pool': request.name} | tojson }}"
+    unknown = ref("absent.example.com/v1", "Absent", "web") | {"spec": {"hosts": ["a"]}}
+    others = group(config_map("a"), role_binding("oncall", permits.home, "view", "alice"), unknown)
+    custom = ref(f"{GROUP}/v1", "Database", "main") | {"spec": {"hosts": ["a"]}}
+    groups = [others, group(policy), {"template": text}, group(custom)]
+    template = permits.template("open", *(each | {"policy": merge | {"protect": False}} for each in groups))
+    message = eventually(lambda: warnings(permits, template))["AtomicFieldUnprotected"]
+    assert message.partition(": ")[0].split(", ") == [
+        "spec.resources[1] sets the NetworkPolicy field .spec.ingress",
+        "spec.resources[2] sets the Deployment field .spec.template.spec.nodeSelector",
+        "spec.resources[3] sets the Database field .spec.hosts",
+    ]
+    assert "remove policy.protect: false" in message
+
+    stage.api.merge_patch(template, {"spec": {"resources": [each | {"policy": merge} for each in groups]}}).expect(200)
+    eventually(lambda: not warnings(permits, template))
 
 
 def test_a_ready_template_notices_the_loss_of_impersonate(permits, server):

@@ -45,6 +45,7 @@ FOLLOWED = {
     "test_the_end_names_what_an_admin_has_left_although_the_permit_is_not_kept": "AccessMayRemain",
     "permits/test_template_warnings.py::test_a_template_warns_until_its_approvers_have_the_role": "ReviewerRoleMissing",
     "permits/test_template_warnings.py::test_a_template_warns_until_the_quota_of_jobs_is_raised": "JobQuotaLow",
+    "permits/test_template_warnings.py::test_a_template_warns_until_it_protects_a_whole_list": "AtomicFieldUnprotected",
     "permits/test_template_warnings.py::"
     "test_a_template_warns_until_its_targets_can_be_revoked_without_its_role": "PruneRoleMissing",
     "permits/test_remedies.py::test_a_fix_in_the_cluster_needs_a_retry": "ResourceDryRunFailed",
