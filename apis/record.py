@@ -74,6 +74,11 @@ class Record:
     exclusive: str = ""  # digests of the protected fields of an adopted object that were once the parent's alone
 
     @property
+    def entry(self) -> str:
+        """`fields` without the state of the exceptions to which the parent has yielded."""
+        return self.fields.partition("+")[0]
+
+    @property
     def key(self) -> Key:
         """The identity of the target."""
         return self.ref.key

@@ -20,7 +20,10 @@ class Traits:
     uid_label: str = ""  # a label with its UID, on the targets that another controller has applied for it
     plan_hooks: str = "policy.plan.hooks:PlanHooks"  # the class with its own rules
     target_hooks: str = "manager.reconcile.target_hooks:TargetHooks"  # the class with its own reads and writes of targets
+    exception_hooks: str = "policy.permits.exceptions.parent:ParentSide"  # the class with its part in an exception
 
+
+_NO_EXCEPTIONS = "policy.plan.exception_hooks:ExceptionHooks"
 
 RESOURCE = Traits()
 PERMIT = Traits(
@@ -31,13 +34,17 @@ PERMIT = Traits(
     hands_over=False,
     plan_hooks="policy.permits.plan_hooks:PermitHooks",
     target_hooks="manager.permits.targets.target_hooks:PermitTargets",
+    exception_hooks="policy.permits.exceptions.permit:PermitSide",
 )
-LIBRARY_OWNER = Traits(in_controller=False, hands_over=False, plan_hooks="policy.library_hooks:LibraryHooks")
+LIBRARY_OWNER = Traits(
+    in_controller=False, hands_over=False, plan_hooks="policy.library_hooks:LibraryHooks", exception_hooks=_NO_EXCEPTIONS
+)
 V1_INSTANCE = Traits(
     native_status=False,
     has_groups=False,
     plan_hooks="policy.stakater.plan_hooks:InstanceHooks",
     target_hooks="manager.stakater.target_hooks:InstanceTargets",
+    exception_hooks=_NO_EXCEPTIONS,
 )
 V2_INSTANCE = replace(V1_INSTANCE, all_or_nothing=True, finalizes_targets=True, uid_label=INSTANCE_UID)
 

@@ -112,6 +112,11 @@ def lower(_: ResourcePermit, manifest: Manifest) -> Intent:
     return Intent(groups, Scope(ScopeKind.NONE), Identity(account.namespace, account.name), gate=gate)
 
 
+def runner_of(permit: Manifest) -> Identity:
+    """The ServiceAccount that applies the targets of a permit. Its names are empty until the permit is prepared."""
+    return Identity(*(text_at(permit, "status", "request", "impersonation", field) for field in ("namespace", "name")))
+
+
 def _group(group: RenderedGroup) -> Group:
     said = group.policy
     policy = Policy(

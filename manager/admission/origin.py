@@ -6,6 +6,7 @@ removes it before it adds that label. An annotation that names another object, a
 The policy also guards the metadata by which the controller revokes the target of a deleted permit (`policy/ssa/permit_marks.py`).
 A user may remove that metadata, but neither add nor change it. The same applies to a system component, which copies the metadata
 of a user's pod template or volume claim template. If the permit has recorded earlier values, a user may not remove it either.
+Without the permit's label, its annotations mean nothing, and are not guarded.
 """
 
 from apis.meta import (
@@ -43,6 +44,12 @@ def _is_permit(thing: str, annotations: str) -> str:
     )
 
 
+def _counts(thing: str, annotations: str) -> str:
+    """CEL: the origin `k` is not that of a permit, or `thing` has the label of that permit."""
+    label = f"('{PARENT_PREFIX}' + k.substring({len(ORIGIN_PREFIX)}))"
+    return f"(!{annotations}[k].matches(' {PERMIT_TITLE}[^ ]*$') || {label} in {thing}.metadata.labels)"
+
+
 _PERMIT_PREFIXES = [ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, ADDED_PREFIX, ORIGIN_PREFIX, OVERRIDDEN_PREFIX, SHARED_PREFIX]
 _PERMIT_KEPT = (
     f"{_is_permit('oldObject', 'variables.old')}"
@@ -72,7 +79,9 @@ def origin() -> AdmissionPolicy:
             "old": f"{guarded} ? oldObject.metadata.?annotations.orValue({{}}) : {{}}",
             "added": (
                 f"variables.new.filter(k, k.startsWith('{ORIGIN_PREFIX}') && k != variables.own"
-                " && variables.new[k].startsWith(variables.self) && variables.old[?k] != optional.of(variables.new[k]))"
+                " && variables.new[k].startsWith(variables.self)"
+                f" && {_counts('object', 'variables.new')}"
+                f" && !(variables.old[?k] == optional.of(variables.new[k]) && {_counts('oldObject', 'variables.old')}))"
             ),
             "permits": (
                 f"object.metadata.?labels.orValue({{}}).filter(k, k.startsWith('{PARENT_PREFIX}'))"
@@ -81,7 +90,8 @@ def origin() -> AdmissionPolicy:
             ),
             "records": (
                 f"variables.old.filter(k, k.startsWith('{OVERRIDDEN_PREFIX}')).map(k, k.substring({len(OVERRIDDEN_PREFIX)}))"
-                f".filter(uid, {_is_permit('oldObject', 'variables.old')}"
+                f".filter(uid, ('{PARENT_PREFIX}' + uid) in oldObject.metadata.labels"
+                f" && {_is_permit('oldObject', 'variables.old')}"
                 f" && !({labelled('object', MANAGED)} && {_PERMIT_KEPT}))"
             ),
         },

@@ -201,6 +201,7 @@ _WATCHED_KINDS = [
     "ServiceAccount",
 ]
 _ORIGIN = f"variables.marks[?('{ORIGIN_PREFIX}' + uid)]"
+_HAS_ENDED = f"!(('{PARENT_PREFIX}' + uid) in object.metadata.labels) && {_ORIGIN}.orValue('').contains(' {PERMIT_TITLE}')"
 _ITSELF = (
     "request.kind.kind + '.' + request.kind.group + '/' + object.metadata.?namespace.orValue('') + '/' + object.metadata.name"
 )
@@ -297,7 +298,11 @@ _VARIABLES = {
         f" && variables.parents.all(uid, ('{ACTIVE_UNTIL_PREFIX}' + uid) in variables.oldMarks"
         f" || variables.oldMarks[?('{ORIGIN_PREFIX}' + uid)].orValue('').contains(' {PERMIT_TITLE}'))"
     ),
-    "forged": f"variables.marks.filter(k, {_names_itself('variables.marks')} && k != '{TARGET_PREFIX}' + variables.parent)",
+    # The controller removes the annotations of an ended permit before its apply, which it cannot do before a dry run.
+    "forged": (
+        f"variables.marks.filter(k, {_names_itself('variables.marks')} && k != '{TARGET_PREFIX}' + variables.parent"
+        f" && !(request.?dryRun.orValue(false) && [k.substring({len(TARGET_PREFIX)})].all(uid, {_HAS_ENDED})))"
+    ),
     "place": (
         "request.?namespace.orValue('') != '' && request.resource.resource != 'namespaces'"
         " ? ' in namespace ' + request.namespace : ''"

@@ -22,7 +22,7 @@ from manager.reconcile.rendering.sources import Source
 from manager.reconcile.state import ParentState
 from policy.indexes import Index, tracked
 from policy.plan.dependencies import satisfies_dependents
-from policy.plan.ownership.exceptions import overridable, overridden_keys
+from policy.plan.exception_hooks import exception_hooks_of
 from policy.ssa.ownership import Live
 from policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy, TenantSource, covers, in_scope, labels_of
 
@@ -96,8 +96,8 @@ class Triggers:
         if visible_change(before, after):
             self.queue.add(after.uid)
             self._queue_awaiting(after)
-        if before is not None and after.traits.temporary and before.status.get("phase") != after.status.get("phase"):
-            self._queue_overridden(after)
+        if before is not None:
+            self._queue_overridden(exception_hooks_of(after).overridden_keys(before, after))
 
         if (heirs := after.status.get("heirs")) and (before is None or before.status != after.status):
             # A new entry of `status.heirs` may have changed since it was rendered, and no event has queued this parent for
@@ -115,10 +115,10 @@ class Triggers:
             named = self.cache.named(before) if before is not None else frozenset()
             self._queue_templates(named | self.cache.named(after))
 
-    def _queue_overridden(self, permit: Parent) -> None:
-        """A parent takes its fields back from an ended permit, whose ServiceAccount may be unable to restore them."""
-        for key in overridden_keys(permit):
-            for hold in overridable(key, self.index.live(key)):
+    def _queue_overridden(self, keys: Iterable[Key]) -> None:
+        """Queue the parents that have yielded fields of these objects."""
+        for live, key in ((self.index.live(key), key) for key in keys):
+            for hold in live.holdings if live else ():
                 state = self.states.get(hold.parent)
                 record = state.records.get(key) if state is not None else None
                 if record is not None and record.reason == Reason.OVERRIDDEN:

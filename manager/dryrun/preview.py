@@ -14,6 +14,7 @@ it from managedFields, without the server's defaults.
 | `recreated` | Apply | the object would be deleted and created again (`policy.recreate`, or a new `roleRef`) |
 | `note` | Adopt, Apply | the next `Record.note`, if the apply inherits fields |
 | `result` | Create, Adopt, Apply | the object after the write, with the values of a Secret |
+| `found` | Adopt, Apply | the same before the write |
 | `problem` | Create, Adopt, Apply | why the server would reject the write |
 """
 
@@ -39,7 +40,7 @@ from manager.reconcile.applying.writing import check_recreate
 from manager.reconcile.planning.creation import check_creation
 from manager.reconcile.planning.live import resource_of
 from policy.plan.decide import Decision, Owner, Verb
-from policy.plan.hooks import hooks_of
+from policy.plan.exception_hooks import exception_hooks_of
 from policy.plan.messages.denials import rbac_remedy
 from policy.plan.ownership.precedence import unforceable_conflicts
 from policy.plan.ownership.transfers import after_transfer, may_inherit, predicted_note
@@ -94,6 +95,7 @@ class Preview:
     result: Manifest | None = field(default=None, repr=False, compare=False)
     defaults: tuple[str, ...] | None = None
     stays: tuple[str, ...] = ()
+    found: Manifest | None = field(default=None, repr=False, compare=False)
 
     def without_values(self) -> "Preview":
         """The same preview with only the paths of the changes. The name of a list entry is a value too."""
@@ -273,10 +275,7 @@ def _prepare(decision: Decision, owner: Owner, before: Manifest | None, stored: 
     Raises Blocked (ControllerTaken).
     """
     writing = _with_options(decision, owner, before, stored)
-    hooks = hooks_of(owner)
-    if before is None or not hooks.concerns_exception(decision, owner):
-        return writing
-    return hooks.with_exception(writing, owner, before)
+    return writing if before is None else exception_hooks_of(owner).before_apply(writing, owner, before)
 
 
 def _with_options(decision: Decision, owner: Owner, before: Manifest | None, stored: Lists | None) -> PreparedApply:
@@ -357,7 +356,7 @@ def preview_of(decision: Decision, owner: Owner, live: Manifest | None) -> Previ
 
 def _compare(before: Manifest, after: Manifest, taken: Mapping[str, str]) -> Preview:
     found = tuple(changes(_content(before), _content(after)))
-    return Preview(found, marks=_copyhold_metadata(before) != _copyhold_metadata(after), taken=taken, result=after)
+    return Preview(found, marks=_copyhold_metadata(before) != _copyhold_metadata(after), taken=taken, result=after, found=before)
 
 
 def _content(manifest: Manifest) -> Manifest:

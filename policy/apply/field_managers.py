@@ -4,9 +4,9 @@ import orjson
 
 from apis.meta import Manifest
 from policy.kube.argocd import application_of
-from policy.ssa.baseline_values import value_at, with_values
 from policy.ssa.entries import Entries, entries_of, granted
 from policy.ssa.field_sets import ANNOTATIONS, Field, Fields, as_tree, fields_of, with_ancestors
+from policy.ssa.field_values import value_at, without_fields
 from policy.ssa.payload import LAST_APPLIED, SERVER_SET, normalise
 from policy.ssa.reapply import last_applied, reapplied
 from policy.ssa.transfer import rendered
@@ -56,7 +56,7 @@ def as_applied(manifest: Manifest) -> Manifest:
 
 def after_apply(live: Manifest, manifest: Manifest) -> Manifest:
     """The object after the command has applied a manifest. Unlike kubectl, it also removes the keys that leave `stringData`."""
-    return with_values(reapplied(live, manifest), dict.fromkeys(sorted(_dropped(live, manifest))))
+    return without_fields(reapplied(live, manifest), _dropped(live, manifest))
 
 
 def _dropped(live: Manifest, manifest: Manifest) -> Fields:

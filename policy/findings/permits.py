@@ -12,7 +12,7 @@ from policy.findings.finding import GRACE, Action, Finding, Places, Urgency, of_
 from policy.kube.conditions import ready_of
 from policy.kube.timestamps import parse_time
 from policy.permits.audit.excess import REMAINS, WIDENED, excess_of
-from policy.permits.exceptions import overrides_of
+from policy.permits.exceptions.recognition import overrides_of
 from policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, active_of, ending
 from policy.permits.reasons import REQUEST_AGAIN
 

@@ -7,9 +7,8 @@ from apis.kind import Parent
 from apis.meta import text_at
 from policy.kube.timestamps import parse_time
 from policy.permits.phases.extension import OVERLAP
-from policy.permits.succession import in_one_chain
+from policy.permits.succession import grants_access, in_one_chain
 from policy.plan.decision import Decision
-from policy.plan.ownership.exceptions import grants_access
 from policy.plan.ownership.peers import Proof
 from policy.plan.ownership.ranking import ParentOf
 

@@ -1,19 +1,14 @@
 """The rules of ownership that differ for a permit."""
 
-from datetime import datetime
-
 from apis.kind import Parent
-from apis.meta import Key, Manifest
+from apis.meta import Key
 from apis.reasons import Reason
 from apis.record import Record
-from policy.permits.overrides import records_values, with_earlier_values, with_other_exceptions
 from policy.plan.decision import Decision, Item, Owner, Verb
 from policy.plan.hooks import PlanHooks
 from policy.plan.ownership.peers import Proof
 from policy.plan.ownership.provenance import is_managed, without_unproven
-from policy.plan.ownership.ranking import ParentOf
 from policy.plan.rules import delete
-from policy.plan.writing.apply_body import PreparedApply
 from policy.ssa.ownership import Live
 from policy.upgrade.permits import is_interrupted_without_origin
 
@@ -33,10 +28,6 @@ class PermitHooks(PlanHooks):
             return live
         return without_unproven(live, key, record, parent)
 
-    def with_overrides(self, item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Item:
-        """A permit must know the other exceptions of its object."""
-        return with_other_exceptions(item, parent, parent_of, now)
-
     def amend(self, decision: Decision, live: Live, owner: Owner) -> Decision:
         """Refuse the object of an unrelated permit, and delete a shared object at the end."""
         item = decision.item
@@ -47,14 +38,6 @@ class PermitHooks(PlanHooks):
         if rivals and item.condition and not is_managed(item, owner):
             return Decision(item, Verb.CONFLICT, Reason.FOREIGN, f"{rivals[0].title} {_OF_RIVAL}")
         return decision
-
-    def concerns_exception(self, decision: Decision, owner: Owner) -> bool:
-        """Whether the permit must restore values at its end."""
-        return records_values(decision, owner)
-
-    def with_exception(self, writing: PreparedApply, owner: Owner, found: Manifest) -> PreparedApply:
-        """Record these values. Raises Blocked for a second exception."""
-        return with_earlier_values(writing, owner, found)
 
 
 def _outlasts_permit(item: Item) -> bool:

@@ -7,10 +7,25 @@ from apis.kind import Parent
 from apis.meta import Manifest, Ref, text_at
 from policy.kube.canonical import canonical
 from policy.kube.contents import is_generated, is_stateless
+from policy.kube.timestamps import parse_time
 from policy.permits.revocation.fail_safe import without_timer_references
-from policy.plan.ownership.exceptions import grants_access
 from policy.ssa.payload import Desired
 from policy.upgrade.follow_ups import are_linked_by_name
+
+
+def grants_access(permit: Parent, now: datetime) -> bool:
+    """Whether a permit is Active or is being activated, and has not reached its end. An invalid end time counts as passed."""
+    status = permit.status
+    if not permit.traits.temporary or permit.deleting:
+        return False
+    if status.get("phase") not in ("Approved", "Active") or not status.get("active"):
+        return False
+
+    until = text_at(status, "active", "until")
+    try:
+        return not until or now < parse_time(until)
+    except ValueError:
+        return False
 
 
 def succeeds(other: Parent, permit: Parent, now: datetime) -> bool:

@@ -76,7 +76,7 @@ class Owner:
 
 @value_class
 class Override:
-    """A permit of a global template in an object of a GlobalTenantResource (`exceptions.py`)."""
+    """A permit of a global template in an object of a GlobalTenantResource (`policy/permits/exceptions`)."""
 
     hold: Holding
     title: str  # with its end
@@ -179,6 +179,7 @@ class Decision:
     former_owners: frozenset[str] = frozenset()  # the UIDs of the owner references that an orphan loses
     has_inherited: bool = False  # fields have just passed to the parent, and their previous owner may claim them again
     skips_wave: bool = False  # its item has left, or may have withdrawn access
+    left_out: Reason | None = None  # the apply leaves out fields because of an exception, and the record gets this reason
     insists: bool = False  # its writes are bound only to the object's UID, because another client keeps changing the object
 
     @property

@@ -1,18 +1,14 @@
 """The points at which a kind of parent changes the planner's rules. The planner imports none of these kinds."""
 
-from datetime import datetime
 from functools import cache
 from pkgutil import resolve_name
 
 from apis.kind import Kind, Parent
 from apis.meta import Key, Manifest
 from apis.record import Record
-from policy.plan.decision import Decision, Item, Owner
-from policy.plan.ownership.exceptions import with_overrides
+from policy.plan.decision import Decision, Owner
 from policy.plan.ownership.provenance import without_unproven
-from policy.plan.ownership.ranking import ParentOf
-from policy.plan.writing.apply_body import Draft, PreparedApply
-from policy.plan.writing.overrides import yield_to_exceptions
+from policy.plan.writing.apply_body import Draft
 from policy.ssa.field_sets import Fields
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
@@ -27,10 +23,6 @@ class PlanHooks:
     def without_unproven(self, live: Live, key: Key, record: Record | None, parent: Parent) -> Live:
         """The object without the parent's holding, if a user may have forged it."""
         return without_unproven(live, key, record, parent)
-
-    def with_overrides(self, item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Item:
-        """The item with the exceptions that concern the parent."""
-        return with_overrides(item, parent, parent_of, now)
 
     def amend(self, decision: Decision, live: Live, owner: Owner) -> Decision:
         """The decision about an existing object, in place of the one from the table."""
@@ -51,14 +43,6 @@ class PlanHooks:
     def draft_apply(self, decision: Decision, desired: Desired, owner: Owner, found: Manifest) -> Draft:
         """The manifest to apply to an object that has been read, and a patch to send first."""
         return Draft(desired, found, decision.created)
-
-    def concerns_exception(self, decision: Decision, owner: Owner) -> bool:
-        """Whether the object must be read for `with_exception`."""
-        return bool(decision.item.overrides)
-
-    def with_exception(self, writing: PreparedApply, owner: Owner, found: Manifest) -> PreparedApply:
-        """The finished apply, with the parent's part in an exception."""
-        return yield_to_exceptions(writing, owner, found)
 
     def former_owners(self, decision: Decision, owner: Owner, found: Manifest) -> set[str]:
         """The UIDs of the owner references that an orphan loses. Raises Stale if the object must be planned again."""

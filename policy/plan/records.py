@@ -11,14 +11,14 @@ from apis.record import MESSAGE_LIMIT, SHARED, Record
 from policy.kube.conditions import cut
 from policy.kube.timestamps import format_time
 from policy.plan.decide import Decision, Item, Owner, Verb
+from policy.plan.messages.failures import some
 from policy.plan.messages.remedies import field_taken, left_behind
-from policy.plan.ownership.exceptions import override_message
 from policy.plan.ownership.peers import Proof
 from policy.plan.ownership.precedence import locks, sharing_note
 from policy.plan.ownership.provenance import deleted_parents, is_managed
 from policy.plan.ownership.takeovers import takeover_note, was_taken
 from policy.plan.subjects import recorded_people
-from policy.plan.writing.comparison import OLD_KEYS, keeps_keys
+from policy.plan.writing.comparison import OLD_KEYS, keeps_keys, yielding_fields
 from policy.plan.writing.conflicts import TRIED, conflict_basis
 from policy.ssa.ownership import Live
 from policy.ssa.payload import Desired
@@ -135,12 +135,18 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
     )
     if mine is not None and keeps_keys(mine, desired):
         record = replace(record, reason=Reason.KEPT_SINCE_UPGRADE, message=OLD_KEYS)
-    return _with_override(record, decision, owner, live) if decision.item.overrides else record
+    if mine is not None and decision.left_out is Reason.OVERRIDDEN:
+        return _overridden(replace(record, fields=yielding_fields(decision.item, live, mine)), decision.item)
+    if decision.left_out is not None:
+        return replace(
+            record, ok=decision.left_out is Reason.SUPERSEDED, reason=decision.left_out, message=_cut(decision.message)
+        )
+    return record
 
 
-def _with_override(record: Record, decision: Decision, owner: Owner, live: Live | None) -> Record:
-    message = override_message(decision.item, live, owner)
-    return replace(record, reason=Reason.OVERRIDDEN, message=_cut(message)) if message else record
+def _overridden(record: Record, item: Item) -> Record:
+    message = f"overridden by {some(sorted(override.title for override in item.overrides))}"
+    return replace(record, reason=Reason.OVERRIDDEN, message=_cut(message))
 
 
 def _is_original(decision: Decision, desired: Desired, live: Live | None) -> bool:
@@ -214,9 +220,11 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
     if record.policy.creation is not policy.creation and decision.reason in (Reason.UNCHANGED, Reason.CONDITION_NOT_MET):
         placed = replace(placed, original=_is_original(decision, desired, live))
     match decision.reason:
+        case Reason.UNCHANGED if owner.temporary and record.reason in (Reason.SUPERSEDED, Reason.CONTESTED):
+            return placed
         case Reason.UNCHANGED:
             unchanged = replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen="", pending=False)
-            return _with_override(unchanged, decision, owner, live)
+            return _overridden(unchanged, item) if record.entry != record.fields else unchanged
         case Reason.CLEANED_UP:
             return replace(placed, policy=policy, pending=False, ok=True, reason=decision.reason, message=decision.message)
         case Reason.KEPT_SINCE_UPGRADE:

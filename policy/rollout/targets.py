@@ -205,7 +205,7 @@ def _has_drifted(record: Record, live: Live | None, owner: Owner) -> bool:
     if live is None or not record.uid:
         return False
     mine = live.held_by(owner.manager)
-    return mine is None or mine.fields != record.fields
+    return mine is None or mine.fields != record.entry
 
 
 def affects_wave(record: Record) -> bool:

@@ -9,16 +9,18 @@ A deleted parent that leaves unconfirmed data behind writes `LeftBehind` in plac
 that name takes the object over like a restored one. If the whole object was protected, a colon and a digest of it follow.
 
 A permit never takes over a restored target. Its origin tells the controller how to revoke the target without the permit, and has
-the word `orphan` in place of `created` or `adopted` for `deletion: Orphan`.
+the word `orphan` in place of `created` or `adopted` for `deletion: Orphan`. It counts only while the object has that permit's
+label, because `kubectl rollout undo` brings back the annotations of an ended permit.
 """
 
 from collections.abc import Iterable, Iterator
 
 from apis.meta import (
-    ACCOUNT_PREFIX,
     GROUP,
     MANAGED,
     ORIGIN_PREFIX,
+    OVERRIDDEN_PREFIX,
+    PARENT_PREFIX,
     Key,
     Manifest,
 )
@@ -78,6 +80,8 @@ def origins(metadata: Manifest) -> Iterator[Origin]:
     for key, value in annotations.items():
         if key.startswith(ORIGIN_PREFIX) and (parts := _parts(value)):
             target, word, protection, title = parts
+            if title.startswith(PERMIT_TITLE) and PARENT_PREFIX + key.removeprefix(ORIGIN_PREFIX) not in labels:
+                continue
             protection, _, digest = protection.partition(":")
             yield Origin(
                 key.removeprefix(ORIGIN_PREFIX),
@@ -99,11 +103,17 @@ def left_origin(key: Key, stated: Iterable[Origin]) -> Origin | None:
 
 
 def unguarded(metadata: Manifest) -> list[str]:
-    """The annotations that name a parent, on an object that admission does not see. Any user may have written them."""
-    if MANAGED in (metadata.get("labels") or {}):
-        return []
-    accounts = {f"{ACCOUNT_PREFIX}{uid}" for uid in unnamed_permits(metadata)}
-    return [key for key in metadata.get("annotations") or {} if key.startswith(ORIGIN_PREFIX) or key in accounts]
+    """The annotations that any user may have written: those of a permit without its label, and an origin without MANAGED."""
+    labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
+    named = (key.rpartition("/")[2] for key, value in annotations.items() if _is_of_permit(key, value))
+    permits = {*unnamed_permits(metadata), *named}
+    ended = tuple(f".{GROUP}/{uid}" for uid in permits if MANAGED not in labels or f"{PARENT_PREFIX}{uid}" not in labels)
+    return [key for key in annotations if key.endswith(ended) or (MANAGED not in labels and key.startswith(ORIGIN_PREFIX))]
+
+
+def _is_of_permit(key: str, value: str) -> bool:
+    is_origin = key.startswith(ORIGIN_PREFIX) and value.rpartition(" ")[2].startswith(PERMIT_TITLE)
+    return is_origin or key.startswith(OVERRIDDEN_PREFIX)
 
 
 def display_title(title: str) -> str:

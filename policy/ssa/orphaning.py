@@ -18,9 +18,8 @@ from apis.meta import (
 )
 from apis.values import value_class
 from policy.kube.velero import EXCLUDE_LABEL
-from policy.ssa.baseline_values import VERSION, Values, stored_record
 from policy.ssa.entries import entries_of, is_own, keeper, replacing, version_test, with_granted
-from policy.ssa.field_sets import Field, Fields, as_tree, fields_of, with_ancestors, within
+from policy.ssa.field_sets import Field, as_tree, fields_of
 from policy.ssa.origin import LEFT, PERMIT_MANAGER, PERMIT_TITLE, origin_value, origins, protection_in
 from policy.ssa.ownership import Holding, field_manager, may_exist, observe, pointer, without_finalizer, without_owner
 from policy.ssa.payload import digest_of, is_mark
@@ -101,24 +100,7 @@ def _with_shared_fields_kept(found: Manifest, holder: str) -> Manifest:
     if own is None or not permits or is_permit(own):  # the values of a permit must end with the other permits
         return found
     shared = without_marks(fields_of(own)) & fields_of(*permits)
-    yielded = frozenset(field for (_, field), value in _record(found, holder).items() if value is not None)
-    repeated = yielded.intersection(fields_of(*permits)).difference(*(_changed_by(found, permit) for permit in permits))
-    return with_granted(found, keeper(own["apiVersion"]), as_tree(shared | repeated))
-
-
-def _changed_by(found: Manifest, permit: Manifest) -> Fields:
-    """The fields of a permit's entry that may have had another value before, or none."""
-    fields = fields_of(permit)
-    record = _record(found, permit["manager"])
-    if VERSION not in record:
-        return fields
-    recorded = [field for _, field in record]
-    return within(fields, recorded) | with_ancestors(recorded)
-
-
-def _record(found: Manifest, holder: str) -> Values:
-    """A user can forge the record of a parent, but that only keeps a value from before the permits."""
-    return stored_record(found, holder.rpartition("/")[2])
+    return with_granted(found, keeper(own["apiVersion"]), as_tree(shared))
 
 
 def own_marks(metadata: Manifest, uid: str) -> list[tuple[str, ...]]:

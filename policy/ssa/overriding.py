@@ -3,15 +3,15 @@
 from collections.abc import Collection
 
 from apis.meta import Manifest
-from policy.ssa.baseline_values import stored_record, value_at
 from policy.ssa.entries import entries_of, is_own, keeper, own_entry
 from policy.ssa.field_sets import Field, Fields, containers_of, fields_of, named, with_ancestors, within
+from policy.ssa.field_values import value_at
 from policy.ssa.merge_lists import merged_paths
 from policy.ssa.ownership import MANAGER_PREFIX, entry_of, field_manager
 from policy.ssa.payload import Desired, digest_of
 from policy.ssa.take_over import TakeOver
 from policy.ssa.transfer import Transfer, inherited, rendered
-from policy.ssa.writers import REPLICAS, is_parent, without_marks
+from policy.ssa.writers import REPLICAS, is_parent, is_permit, without_marks
 
 MAX_EXCLUSIVE = 100
 """The fields in one record. A tenant may choose the number of keys in a source, and must not fill the inventory with them."""
@@ -57,8 +57,8 @@ def exclusive_fields(found: Manifest, holder: str, earlier: str) -> str:
     """
     applied = without_marks(_applied(found, holder))
     clients = (entry for entry in entries_of(found) if not entry.get("manager", "").startswith(MANAGER_PREFIX))
-    yielded = (field for _, field in stored_record(found, holder.rpartition("/")[2]))
-    exclusive = (applied - fields_of(*clients)) | listed(applied.union(yielded), earlier)
+    yielded = fields_of(*filter(is_permit, entries_of(found)))
+    exclusive = (applied - fields_of(*clients)) | listed(applied | yielded, earlier)
     return " ".join(sorted(map(_digest, exclusive))[:MAX_EXCLUSIVE])
 
 

@@ -106,7 +106,7 @@ class Holding:
     lineage: str = ""  # the fingerprint of its lineage annotation
     protects: bool = False  # it has `policy.protect`, or is the instance of a strict Template
     co_owned: bool = False  # it protects the object, and another field manager owns one of its fields too
-    has_baseline: bool = False  # it has recorded the values of overridden fields (`baseline_values.py`)
+    earlier: str = ""  # the fingerprint of a permit's record of earlier values
     title: str = field(default="", compare=False)  # the parent's name in messages; only in `Item.higher` and `Item.lower`
 
     @property
@@ -132,7 +132,7 @@ class Live:
     controller: str = ""  # the UID in its controller owner reference
     origins: tuple[Origin, ...] = field(default=(), compare=False)  # only if the object was read; the index omits them
     lists: bool = field(default=False, compare=False)  # only if it was read: any parent has merged entries into lists
-    unguarded: bool = False  # it has origin annotations that any user may have written
+    unguarded: bool = False  # it has annotations of a parent that any user may have written
     retention: Retention = Retention.DELETE  # only instances act on it
     generation: int = field(default=0, compare=False)  # only if the object was read or written; the index omits it
     replications: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `replication_of`
@@ -275,7 +275,7 @@ def _holdings(metadata: Manifest) -> Iterator[Holding]:
                     fingerprint(lineage),
                     protects,
                     co_owned,
-                    f"f:{OVERRIDDEN_PREFIX}{uid}" in applied,
+                    fingerprint(annotations.get(f"{OVERRIDDEN_PREFIX}{uid}", "")),
                 )
 
 

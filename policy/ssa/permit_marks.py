@@ -25,7 +25,7 @@ class PermitMarks:
     orphan: bool = False
     title: str = ""
     restored: bool = False  # the object is from a backup, so the permit may have ended before `until`
-    has_record: bool = False  # of the earlier values of an adopted object (`baseline_values.py`)
+    has_record: bool = False  # of the earlier values of an adopted object
     has_field_list: bool = False  # that record lists fields without their earlier values
 
     @property

@@ -5,7 +5,6 @@ list that it empties into null, which the schema of a custom resource rejects.
 """
 
 from apis.meta import Manifest
-from policy.ssa.baseline_values import differences, value_at, with_values
 from policy.ssa.entries import entries_of, is_own, with_entries, with_unowned_keys_kept
 from policy.ssa.field_sets import (
     Field,
@@ -19,6 +18,7 @@ from policy.ssa.field_sets import (
     with_ancestors,
     within,
 )
+from policy.ssa.field_values import differences, value_at, without_fields
 from policy.ssa.merge_lists import merged_paths
 
 
@@ -50,7 +50,7 @@ def emptying_patch(found: Manifest, holder: str) -> list[Manifest]:
 
     ended = found
     for container in filter(_is_named_content, {field[:-1] for field in falling} & theirs):
-        rest = with_values(ended, dict.fromkeys(_children(container, falling)))
+        rest = without_fields(ended, _children(container, falling))
         if not value_at(rest, container):
             ended = rest
     return differences(found, ended)

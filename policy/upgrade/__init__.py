@@ -22,7 +22,8 @@ until the next edit. `tests/policy/upgrade/test_boundary.py` lists the exception
 | up to 0.4.0 | a status without `stalledAtUpgrade` | `parents` |
 | up to 0.4.0 | owner references on targets that must outlive their instance | `instances` |
 | 0.4.0 | renderings with fewer fields | `renderings` |
-| 0.4.0, 0.5.0 | lists of the fields that end with a permit, in place of their earlier values | `annotations` |
+| 0.4.0, 0.5.0 | lists of the fields that end with a permit, in place of their earlier values | `exceptions` |
+| 0.5.0, 0.6.0 | a second record of an exception, by the parent; no digests of the permit's values | `exceptions` |
 | up to 0.5.0 | follow-up permits without `firstUid` | `follow_ups` |
 | up to 0.6.0 | a status without `addsSystemNamespaces`; no `kube-*` namespaces in `deployedNamespaces` | `parents` |
 | up to 0.6.0 | generated roles without their own label, whose prune roles do not suffice alone | `roles` |

@@ -1,31 +1,18 @@
-"""Reads the annotations that earlier releases wrote on targets, and accounts for those that they did not write.
-
-Releases 0.4.0 and 0.5.0 listed the fields that end with a permit in two annotations:
-
-    added-fields.copyhold.dev/<uid>: {"v1":[["data"],["data","debug"]]}
-    shared-fields.copyhold.dev/<uid>: [["f:data"], ["f:data", "f:owner"]]
-"""
+"""Reads the annotations that earlier releases wrote on targets, and accounts for those that they did not write."""
 
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
-import orjson
-
 from apis.meta import (
     ACCOUNT_PREFIX,
     ACTIVE_UNTIL_PREFIX,
-    ADDED_PREFIX,
     MANAGED,
     ORIGIN_PREFIX,
     PARENT_PREFIX,
     PROTECTED,
-    SHARED_PREFIX,
     TARGET_PREFIX,
     Manifest,
-    text_at,
 )
-
-_Fields = frozenset[tuple[str, ...]]
 
 _PERMIT_MANAGER = "copyhold.dev/resourcepermit/"
 """The prefix of a permit's field manager, as the releases without an origin wrote it."""
@@ -79,28 +66,3 @@ def has_field_list(word: str) -> bool:
     admission guarded it.
     """
     return word == "amended"
-
-
-def with_listed_fields(found: Manifest, uid: str, recorded: _Fields, applied: _Fields) -> _Fields:
-    """The fields that end with a permit. Today's record has the `recorded` fields, and the permit owns the `applied` ones."""
-    shared = _shared_fields(found, uid)
-    if shared is not None and applied:
-        return applied - shared
-    return recorded | (listed_fields(found, uid) or frozenset())
-
-
-def listed_fields(found: Manifest, uid: str) -> _Fields | None:
-    """The fields that a permit has added or replaced. None if they are not known for this API version."""
-    try:
-        paths = orjson.loads(text_at(found, "metadata", "annotations", f"{ADDED_PREFIX}{uid}"))[found["apiVersion"]]
-        return frozenset(tuple(f"f:{key}" for key in path) for path in paths)
-    except (ValueError, KeyError, TypeError):
-        return None
-
-
-def _shared_fields(found: Manifest, uid: str) -> _Fields | None:
-    """The fields that clients had with the permit's value. Release 0.5.0 listed them on protected objects."""
-    try:
-        return frozenset(map(tuple, orjson.loads(text_at(found, "metadata", "annotations", f"{SHARED_PREFIX}{uid}"))))
-    except (ValueError, TypeError):
-        return None

@@ -16,7 +16,7 @@ from manager.permits.status import count_approvals, digest_of, obstacle, phase_o
 from policy.kube.conditions import ready_of
 from policy.permits.audit.excess import excess_of
 from policy.permits.audit.period import period_of
-from policy.permits.exceptions import NEEDS_CONTROLLER, lost_values, needs_controller
+from policy.permits.exceptions.preview import NEEDS_CONTROLLER, lost_values, needs_controller
 from policy.permits.permissions.access import access_of, for_review, namespaces_of
 from policy.permits.permissions.grants import amounts_to_all
 from policy.permits.permissions.risks import risks_of
@@ -209,7 +209,7 @@ def _preview(status: Manifest) -> Iterator[StyledLine]:
         yield from (StyledLine(f"            {path}", style) for path in row.get("paths") or ())
         taken = "is owned by another field manager" if verb == "Conflict" else "is taken from another field manager"
         yield from (StyledLine(f"            {field} {taken}", "bold red") for field in row.get("taken") or ())
-        yield from (StyledLine(f"            {text}", "bold red") for text in lost_values(row))
+        yield from (StyledLine(f"            {text}", "bold red") for text in (*lost_values(row), *row.get("blocks", ())))
         yield from (StyledLine(f"            {text}", "bold yellow") for text in row.get("overrides") or ())
     if any(map(needs_controller, rows)):
         yield StyledLine(f"  {NEEDS_CONTROLLER}", "dim")

@@ -19,7 +19,7 @@ from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.kube.resources import NAMESPACES
 from policy.findings.collect import KINDS, findings
-from policy.overview.placements import Placement, placements_of, selection_of
+from policy.findings.placements import Placement, placements_of, selection_of
 
 
 class Contents(NamedTuple):

@@ -32,7 +32,7 @@ from manager.permits.status import (
 )
 from policy.kube.conditions import ready_of
 from policy.permits.approval.terms import TOO_LONG
-from policy.permits.exceptions import NEEDS_CONTROLLER, lost_values, needs_controller
+from policy.permits.exceptions.preview import NEEDS_CONTROLLER, lost_values, needs_controller
 from policy.permits.permissions.access import access_of
 from policy.permits.permissions.overlap import overlap_warnings
 from policy.permits.permissions.roles import subject

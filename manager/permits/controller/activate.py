@@ -30,7 +30,8 @@ from policy.permits.approval.approvals import recheck
 from policy.permits.approval.requester import refusal
 from policy.permits.approval.terms import objection, start_objection
 from policy.permits.errors import Refused
-from policy.permits.exceptions import without_creates
+from policy.permits.exceptions.preview import without_creates
+from policy.permits.exceptions.recognition import overrides_of
 from policy.permits.phases import manager_steps
 from policy.permits.phases.conditions import READY_BY_PHASE, with_ready
 from policy.permits.phases.extension import ended_early
@@ -39,7 +40,6 @@ from policy.permits.phases.transition import Transition
 from policy.permits.reasons import APPLY_FAILED, APPROVAL_INVALID, REQUESTER_NOT_PERMITTED, TransitionReason
 from policy.permits.revocation.remains import continuing
 from policy.plan.order import Plan
-from policy.plan.ownership.exceptions import overridden_keys
 
 TRANSIENT = frozenset(
     {Reason.UNAVAILABLE, Reason.STALE, Reason.NAMESPACE_MISSING, Reason.PROGRESSING, Reason.WAITING, Reason.TERMINATING}
@@ -176,7 +176,7 @@ async def _apply_targets(
     ctx: ReconcileContext, state: ParentState, hooks: partial[ApplyHooks], intent: Intent, only: frozenset[Key] | None
 ) -> tuple[Problem | None, Result]:
     # A target without a record would count as absent, and an exception does not create it.
-    unrecorded = frozenset(overridden_keys(state.parent)).difference(state.records)
+    unrecorded = frozenset(overrides_of(state.parent.status)).difference(state.records)
     proposal = await plan_targets(ctx, state, only, intent=intent, fresh=unrecorded)
     if proposal.problems:
         return proposal.problems[0].problem, Result()

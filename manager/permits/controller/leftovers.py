@@ -36,8 +36,8 @@ from policy.kube.velero import is_restored_by_velero
 from policy.permits.permissions.roles import BINDINGS, ROLES
 from policy.permits.phases.schedule import is_finished, standby_delay
 from policy.permits.revocation.leftovers import awaits_entries, decide_leftover, has_ended, with_actual_end
+from policy.permits.succession import grants_access
 from policy.plan.decide import Decision, Item, Owner, Verb
-from policy.plan.ownership.exceptions import grants_access
 from policy.plan.ownership.peers import Peer, Proof
 from policy.removal.left_behind import release_command
 from policy.ssa.ownership import Live, observe

@@ -35,10 +35,11 @@ from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planning.planner import Proposal, propose
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.permits.booking import after_their_end, awaits_revocation, ending_before, is_freed
-from policy.permits.exceptions import override_texts, read_permission
+from policy.permits.exceptions.other_tools import blocked_tools, refusal
+from policy.permits.exceptions.permit import has_record, record_after
+from policy.permits.exceptions.preview import override_texts, read_permission, replaced_managers
 from policy.permits.permissions.roles import BINDINGS, Binding
-from policy.plan.decide import Decision, Verb
-from policy.plan.hooks import hooks_of
+from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.messages.remedies import field_taken
 from policy.plan.ownership.precedence import unforceable_conflicts
 
@@ -137,14 +138,10 @@ async def _dry_run_rows(
         if preview.problem is not None:
             _raise_if_transient(preview.problem)
         found = foreseen(decision, preview)
-        owner = proposal.plan.owner
-        if preview.result is None or not hooks_of(owner).concerns_exception(decision, owner):
+        if preview.result is None or preview.found is None or "message" in found:
             return found
         async with slots:
-            resource = await plan_ctx.reader.resource(preview.result["apiVersion"], preview.result["kind"])
-            may_read = await _may_requester(cluster, parent, read_permission(decision.key, resource.plural))
-        texts = list(override_texts(decision, owner, preview.result, plan_ctx.parent_of, may_read=may_read))
-        return found | {"overrides": texts} if texts else found
+            return found | await _exception_fields(cluster, plan_ctx, parent, decision, proposal.plan.owner, preview)
 
     async def at_start(decision: Decision) -> Manifest:
         ending, desired = ending_before(decision, parent, plan_ctx.parent_of, now), decision.item.desired
@@ -163,6 +160,26 @@ async def _dry_run_rows(
         if isinstance(answer, BaseException):
             raise answer
     return {decision.key: answer for decision, answer in zip(decisions, answers, strict=True) if isinstance(answer, dict)}
+
+
+async def _exception_fields(
+    cluster: Cluster, plan_ctx: PlanContext, permit: Parent, decision: Decision, owner: Owner, preview: Preview
+) -> Manifest:
+    """The fields of a row that say what the permit overrides in an existing object, and which tools it blocks."""
+    before, after = preview.found or {}, preview.result or {}
+    if not has_record(decision, owner):
+        return {}
+    record = record_after(decision, owner, before, after)
+    resource = await plan_ctx.reader.resource(after["apiVersion"], after["kind"])
+    may_read = await _may_requester(cluster, permit, read_permission(decision.key, resource.plural))
+    managers = {*preview.taken.values(), *replaced_managers(record, after)}
+    reason = refusal(decision, after, managers)
+    fields = {
+        "overrides": list(override_texts(decision, record, after, plan_ctx.parent_of, may_read=may_read)),
+        "blocks": blocked_tools(decision, after, managers),
+        "message": reason and f"{decision.key}: {reason}",
+    }
+    return {name: value for name, value in fields.items() if value}
 
 
 async def _may_requester(cluster: Cluster, permit: Parent, attributes: Manifest) -> bool:

@@ -1,33 +1,26 @@
 """Releases the fields of a permit at its end. No other client may delay that, or keep what the permit has added."""
 
 import asyncio
-from contextlib import suppress
 from dataclasses import replace
 from weakref import WeakValueDictionary
 
 from apis.meta import Key
-from apis.problems import Blocked, Invalid, TooLarge
+from apis.problems import Blocked, Invalid, Rejected, TooLarge
 from apis.reasons import Reason
-from manager.permits.targets.restoring import rejected_end, restore
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.actions.removing import apply_nothing, prepare_release, read_for_release, remove
-from manager.reconcile.applying.ssa import (
-    actor_for,
-    check_unchanged,
-    patch,
-    read,
-    reclaim,
-    resource_for,
-    try_read,
-)
+from manager.reconcile.applying.ssa import actor_for, check_unchanged, patch, read, reclaim, resource_for, try_read
 from manager.reconcile.planning.live import read_metadata
-from policy.permits.overrides import before_end, may_insist, removals_before_end
+from policy.kube.contents import has_data
+from policy.permits.exceptions.end import ended, removal_patch, with_earlier_owners
+from policy.permits.exceptions.record import can_record
 from policy.permits.revocation.leftovers import UNKNOWN_FIELDS
-from policy.plan.decide import Decision, Owner
+from policy.plan.decide import Decision, Owner, Verb
+from policy.plan.messages.failures import some
 from policy.plan.ownership.peers import Proof
 from policy.removal.left_behind import release_command
-from policy.ssa.added_fields import removal_patch
 from policy.ssa.entries import pinned
+from policy.ssa.field_values import differences
 from policy.ssa.ownership import Live, observe
 
 _ENDING = WeakValueDictionary[tuple[int, Key], asyncio.Lock]()
@@ -48,15 +41,12 @@ async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) ->
         return await _remove_added_fields(options, owner, decision)
     decision = await reclaim(options.cluster, owner, decision) or decision
     had_entry = _has_entry(decision, owner)
-    decision = await restore(options.cluster, owner, decision)
-    if decision.insists:
-        decision = await _remove_shared_fields(options, owner, decision)
-    found = await read_for_release(options, owner, decision)
-    decision = await prepare_release(options, owner, decision, found, before_end(decision.item, owner, found))
-    if had_entry and not _has_entry(decision, owner):
-        raise TooLarge(Reason.INVALID, f"{decision.key}: the API server has dropped its managedFields to store it")
-
     try:
+        decision = await _restore_values(options, owner, decision)
+        found = await read_for_release(options, owner, decision)
+        decision = await prepare_release(options, owner, decision, found, with_earlier_owners(decision.item, owner, found))
+        if had_entry and not _has_entry(decision, owner):
+            raise TooLarge(Reason.INVALID, f"{decision.key}: the API server has dropped its managedFields to store it")
         return await apply_nothing(options, owner, decision)
     except Invalid as problem:
         # The other permit has not applied the content, so there is no access to continue.
@@ -64,7 +54,25 @@ async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) ->
             return await remove(options, owner, decision)
         if isinstance(problem, TooLarge):
             raise
-        raise rejected_end(decision, problem) from None  # the server's message may quote the content
+        raise _rejected_end(decision, problem) from None  # the server's message may quote the content
+
+
+async def _restore_values(options: ExecuteOptions, owner: Owner, decision: Decision) -> Decision:
+    mine = decision.item.live.held_by(owner.manager) if decision.item.live else None
+    found = await try_read(options.cluster, owner, decision, required=can_record(decision.key) and bool(mine and mine.earlier))
+    if found is None:
+        return decision
+    check_unchanged(decision, found)
+    operations = pinned(found, differences(found, ended(decision.item, owner, found)))
+    return await patch(options.cluster, owner, decision, operations) or decision
+
+
+def _rejected_end(decision: Decision, problem: Invalid) -> Blocked:
+    """The problem of an object that is invalid without the permit's values. The permit keeps them, and reports that."""
+    fields = f" because of {some(sorted(problem.fields))}" if isinstance(problem, Rejected) and problem.fields else ""
+    by_hand = f"run `{release_command(decision.key)} --force`, and then edit or recreate the object"
+    message = f"the API server rejects the earlier values{fields}: undo the change that needs the permit's values, or {by_hand}"
+    return Blocked(Reason.UNRESOLVED, message)
 
 
 def _has_entry(decision: Decision, owner: Owner) -> bool:
@@ -77,7 +85,7 @@ async def _remove_added_fields(options: ExecuteOptions, owner: Owner, decision: 
     found = await read(options.cluster, owner, decision)
     check_unchanged(decision, found)
     unresolved = Blocked(Reason.UNRESOLVED, f"{UNKNOWN_FIELDS} with: {release_command(decision.key)}")
-    operations = removal_patch(before_end(decision.item, owner, found), owner.parent)
+    operations = removal_patch(decision.item, owner, found)
     if operations is None:
         raise unresolved
 
@@ -88,27 +96,26 @@ async def _remove_added_fields(options: ExecuteOptions, owner: Owner, decision: 
     return Outcome(decision, None, wrote=True)
 
 
-async def _remove_shared_fields(options: ExecuteOptions, owner: Owner, decision: Decision) -> Decision:
-    found = await try_read(options.cluster, owner, decision, required=False)
-    operations = pinned(found, removals_before_end(decision.item, owner, found)) if found else []
-    with suppress(Invalid):  # the release reports the fields that the object needs
-        return await patch(options.cluster, owner, decision, operations) or decision
-    return decision
-
-
 async def insisting(options: ExecuteOptions, owner: Owner, decision: Decision) -> Decision | None:
     """The removal of a permit's target for a second attempt, if only clients have changed the object since the plan.
 
     A client that writes all the time would otherwise prolong the permit.
     """
     planned = decision.item.live
-    if planned is None or not may_insist(decision):
+    if planned is None or not _may_insist(decision):
         return None
     found = await read_metadata(options.cluster, resource_for(decision), decision.key, actor_for(owner))
     live = None if found is None else observe(found)
     if live is None or live.uid != planned.uid or _holders(live) != _holders(planned):
         return None
     return replace(decision, item=replace(decision.item, live=live), insists=True)
+
+
+def _may_insist(decision: Decision) -> bool:
+    """Whether the end of a permit may ignore other clients' writes. Data would be at risk."""
+    if decision.insists or decision.reason == Reason.RESTORED:
+        return False
+    return decision.verb == Verb.RELEASE or (decision.verb == Verb.REMOVE and not has_data(decision.item.record))
 
 
 def _holders(live: Live) -> set[str]:

@@ -23,6 +23,7 @@ from manager.reconcile.applying.ssa import (
 )
 from manager.reconcile.planning.live import read_metadata
 from policy.plan.decide import Decision, Owner
+from policy.plan.exception_hooks import exception_hooks_of
 from policy.plan.hooks import hooks_of
 from policy.plan.ownership.returning import may_return, orphan_digest
 from policy.plan.records import settle
@@ -67,6 +68,10 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     """Release the parent's fields, and keep the object."""
     decision = await reclaim(options.cluster, owner, decision) or decision
     found = await read_for_release(options, owner, decision)
+    # The patch changes only a permit's record, which admission would refuse to a local parent.
+    rewriting = exception_hooks_of(owner).before_release(owner, found)
+    if rewritten := await patch(options.cluster, replace(owner, local=False), decision, rewriting):
+        decision, found = rewritten, await read_for_release(options, owner, rewritten)
     safe = before_release(found, owner.manager, await _other_creators(options, decision))
     decision = await prepare_release(options, owner, decision, found, safe)
     try:

@@ -12,8 +12,7 @@ from apis.problems import Conflict, Forbidden, Rejected, Stale
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.planning.live import read_metadata, resource_of
 from policy.plan.decide import Decision, Owner
-from policy.plan.hooks import hooks_of
-from policy.plan.ownership.exceptions import can_record
+from policy.plan.exception_hooks import exception_hooks_of
 from policy.plan.ownership.precedence import is_restricted, unforceable_conflicts
 from policy.plan.ownership.relocking import relocking_patch
 from policy.plan.writing.apply_body import PreparedApply, to_apply
@@ -24,10 +23,8 @@ from policy.plan.writing.write_options import (
     prepare_create,
     prepare_pinned,
     reclaimed_entries,
-    records_added_fields,
     without_former_controller,
 )
-from policy.ssa.added_fields import with_added_fields
 from policy.ssa.agreement import as_stored, without_managers
 from policy.ssa.entries import entries_of, pinned, replacing, unpinned
 from policy.ssa.merge_lists import Lists, lists_in
@@ -61,7 +58,7 @@ def resource_for(decision: Decision) -> Resource:
 
 
 async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decision | None:
-    """Rebuild the parent's managedFields entry if it was lost, and remove origin annotations that a user may have written.
+    """Rebuild the parent's managedFields entry if it was lost, and remove the annotations that a user may have written.
 
     Returns the decision for the patched object, or None if no patch was needed.
     """
@@ -73,7 +70,7 @@ async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decisio
     if decision.former and not entries_of(found):
         found = await _track_fields(cluster, owner, decision, live)
 
-    others = (key for key in unguarded(found["metadata"]) if not key.endswith(owner.parent))  # the apply sets its own key
+    others = (key for key in unguarded(found["metadata"]) if owner.temporary or not key.endswith(owner.parent))
     operations = [{"op": "remove", "path": pointer(("metadata", "annotations", key))} for key in others]
     if decision.former:
         operations += without_former_controller(decision, found)
@@ -163,7 +160,9 @@ async def patch(cluster: Cluster, owner: Owner, decision: Decision, operations: 
 
 def must_read(decision: Decision, owner: Owner) -> bool:
     """Whether the request cannot be built without the live object."""
-    return needs_live_object(decision) or hooks_of(owner).concerns_exception(decision, owner)
+    return needs_live_object(decision) or (
+        decision.item.live is not None and exception_hooks_of(owner).must_read(decision, owner)
+    )
 
 
 async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> PreparedApply:
@@ -172,7 +171,7 @@ async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> Prepare
     Raises Blocked (ControllerTaken), Stale if the object was replaced since planning, and the problems of reading.
     """
     required = must_read(decision, owner)
-    reads = required or may_release_maps(decision) or records_added_fields(decision, owner)
+    reads = required or may_release_maps(decision) or (owner.temporary and not decision.created)
     if reads and (found := await try_read(cluster, owner, decision, required=required)):
         return await _prepare_for(cluster, owner, decision, found)
 
@@ -188,11 +187,10 @@ async def _prepare_for(cluster: Cluster, owner: Owner, decision: Decision, found
         writing = prepare_apply(decision, owner, found, await stored_entries(cluster, owner, decision, found))
     else:
         writing = prepare_pinned(decision, owner, found)
-    hooks = hooks_of(owner)
-    if hooks.concerns_exception(decision, owner):
+    hooks = exception_hooks_of(owner)
+    if hooks.must_read(decision, owner):
         check_unchanged(decision, found)
-        writing = hooks.with_exception(writing, owner, found)
-    return replace(writing, found=found) if records_added_fields(decision, owner) else writing
+    return hooks.before_apply(writing, owner, found)
 
 
 async def stored_entries(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> Lists:
@@ -224,9 +222,7 @@ async def send(cluster: Cluster, owner: Owner, writing: PreparedApply) -> Applie
         writing = replace(writing, body=writing.body | {"metadata": metadata})
     if writing.found is not None:
         tried = await send_apply(cluster, owner, writing, dry_run=True)
-        can_store = can_record(writing.decision.key)
-        body = with_added_fields(writing.body, owner.parent, writing.found, tried.object, can_store=can_store)
-        writing = replace(writing, body=body)
+        writing = replace(writing, body=exception_hooks_of(owner).with_record(writing, owner, tried.object))
     return await send_apply(cluster, owner, writing)
 
 

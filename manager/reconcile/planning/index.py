@@ -152,7 +152,7 @@ class TargetIndex:
         for hold in live.holdings:
             flags = f"{_MARKS.get(hold.mark, 'a')}{_LETTERS.get(hold.protection, '-')}{'L' if hold.lists else '-'}"
             letters = f"{'K' if hold.keeps else ''}{'P' if hold.protects else ''}{'C' if hold.co_owned else ''}"
-            details = f"{hold.data_keys}{letters}{'B' if hold.has_baseline else ''},{hold.lineage}"
+            details = f"{hold.data_keys}{letters},{hold.lineage},{hold.earlier}"
             parts.append(f"{self._use_name(hold.manager)}{flags}{hold.fields}:{details}")
         line = " ".join(parts)
         if live.taken_from or live.writers:
@@ -210,8 +210,8 @@ class TargetIndex:
 @lru_cache(maxsize=256)  # the copies of a target mostly have equal holdings
 def _parse_holding(manager: str, text: str) -> Holding:
     fields, _, details = text[3:].rpartition(":")
-    keys, _, lineage = details.partition(",")
-    count = int(keys.rstrip("KPCB"))
+    keys, lineage, earlier = details.split(",")
+    count = int(keys.rstrip("KPC"))
     return Holding(
         manager,
         _WORDS[text[0]],
@@ -223,7 +223,7 @@ def _parse_holding(manager: str, text: str) -> Holding:
         lineage=lineage,
         protects="P" in keys,
         co_owned="C" in keys,
-        has_baseline="B" in keys,
+        earlier=earlier,
     )
 
 

@@ -9,7 +9,7 @@ from apis.meta import RBAC, Manifest, Ref
 from policy.kube.timestamps import EARLIEST, LATEST, later, parse_time
 from policy.permits.audit.excess import Excess, excess_of
 from policy.permits.audit.period import period_of
-from policy.permits.exceptions import changed_fields
+from policy.permits.exceptions.preview import changed_fields
 from policy.permits.notifications.summary import summarize
 from policy.permits.permissions.access import access_of, namespaces_of
 from policy.permits.permissions.grantees import is_grantee

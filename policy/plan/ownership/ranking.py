@@ -13,9 +13,9 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import cache
 
+from apis.copyhold.resourcepermit import runner_of
 from apis.intent import Identity
 from apis.kind import EVERY, Parent, parents
-from apis.meta import text_at
 from policy.plan.decision import Item
 from policy.plan.ownership.peers import Peer, Precedence
 from policy.ssa.ownership import MANAGER_PREFIX, Holding
@@ -66,7 +66,7 @@ def _is_local(hold: Holding, other: Parent | None) -> bool:
 def _is_local_permit_of(account: Identity, other: Parent | None) -> bool:
     if other is None or not (other.is_local and other.traits.temporary):
         return False
-    return account == Identity(*(text_at(other.status, "request", "impersonation", field) for field in ("namespace", "name")))
+    return account == runner_of(other.object)
 
 
 def _is_higher(hold: Holding, item: Item, parent: Parent, other: Parent | None, world: Tenancy) -> bool:

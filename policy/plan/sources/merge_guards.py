@@ -25,7 +25,7 @@ def guarded(item: Item, intent: Intent, manager: str) -> Item:
 
 def _is_edited(item: Item, manager: str) -> bool:
     mine = item.live.held_by(manager) if item.live else None
-    return mine is not None and mine.mark == "adopted" and item.record is not None and mine.fields != item.record.fields
+    return mine is not None and mine.mark == "adopted" and item.record is not None and mine.fields != item.record.entry
 
 
 def _cycle(desired: Desired) -> Problem | None:

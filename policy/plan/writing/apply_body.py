@@ -16,7 +16,7 @@ class PreparedApply:
     before: tuple[Manifest, ...] = ()
     merged: frozenset[str] = frozenset()  # the paths of merged lists, which are taken over even without `force`
     previous: frozenset[str] = frozenset()  # the field managers whose values the apply may overwrite
-    found: Manifest | None = None  # the object, if the apply must record the fields that it adds to it
+    found: Manifest | None = None  # the object, if the apply of a permit must record its earlier values
 
 
 @value_class

@@ -6,7 +6,7 @@ from policy.plan.ownership.provenance import restored_origin
 from policy.ssa.dropped import has_dropped_keys
 from policy.ssa.lineage import is_outdated
 from policy.ssa.ownership import Holding, Live
-from policy.ssa.payload import Desired
+from policy.ssa.payload import Desired, digest_of
 
 OLD_KEYS = "it has keys that are no longer rendered, and an edit of the Template removes them too"
 
@@ -25,8 +25,9 @@ def compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created: 
     mine = live.held_by(owner.manager)
     if mine is None:
         return Reason.DRIFTED if repairs else Reason.UNCHANGED
-    has_exception_ended = mine.has_baseline and not owner.temporary and not any(each.active for each in item.overrides)
-    drifted = mine.fields != record.fields or (mine.mark == "created") != created or has_exception_ended
+    has_yielded = record.entry != record.fields or record.reason == Reason.OVERRIDDEN
+    expected = yielding_fields(item, live, mine) if has_yielded else mine.fields
+    drifted = record.fields != expected or (mine.mark == "created") != created
     if repairs and drifted:
         return Reason.DRIFTED
 
@@ -37,6 +38,12 @@ def compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created: 
     # As a repair, these annotations wait for no wave, and start no rollout after an upgrade.
     differs = mine.keeps != desired.states_keep or (repairs and is_outdated(mine.lineage, desired.lineage))
     return Reason.DRIFTED if differs else Reason.UNCHANGED
+
+
+def yielding_fields(item: Item, live: Live, mine: Holding) -> str:
+    """`Record.fields` after an apply that has yielded to exceptions. It changes if one ends, or loses a field to a client."""
+    active = [override.hold.parent for override in item.overrides if override.active]
+    return f"{mine.fields}+{digest_of([sorted(active), sorted(hold.earlier for hold in live.holdings)])}"
 
 
 def metadata_differs(item: Item, desired: Desired, mine: Holding, owner: Owner) -> bool:

@@ -12,7 +12,6 @@ from dataclasses import replace
 from itertools import product
 from typing import Any
 
-from apis.intent import Deletion
 from apis.meta import GROUP, LISTS_PREFIX, Manifest, text_at
 from apis.problems import Conflict
 from apis.reasons import Reason
@@ -110,11 +109,6 @@ def prepare_create(decision: Decision, owner: Owner, stored: Lists | None = None
     desired = replace(desired, manifest=merged(desired.manifest, wanted, {"metadata": {}}, member(decision, owner)))
     body = payload(desired, owner.parent, owner.account, created=decision.created, version="1", title=owner.title)
     return PreparedApply(decision, body)
-
-
-def records_added_fields(decision: Decision, owner: Owner) -> bool:
-    """Whether a permit applies fields that it must release at its end."""
-    return owner.temporary and not decision.created and decision.source.policy.deletion != Deletion.ORPHAN
 
 
 def prepare_pinned(decision: Decision, owner: Owner, found: Manifest) -> PreparedApply:

@@ -37,7 +37,6 @@ EXCEPTIONS = {
     "policy/plan/groups.py": "a copy is matched by its name",
     "policy/plan/ownership/precedence.py": "nothing refuses a revocation",
     "policy/permits/succession.py": "shared data outlives a permit",
-    "policy/ssa/baseline_values.py": "a malformed record counts as empty",
     # Code for an old form that is outside the package.
     "apis/meta.py": "the keys of two old annotations, which admission guards",
     "manager/admission/protection.py": "CEL, which the API server runs on unconverted objects",

@@ -5,7 +5,7 @@ from click.testing import CliRunner
 
 from manager.app.instrumentation import _share
 from manager.cli.commands import main
-from tests.scenario.permits.actions import expire, given, pass_time
+from tests.scenario.permits.actions import clerk, expire, given, pass_time
 from tests.support.api import eventually, ref
 from tests.support.permit.exceptions import FORCED, Baseline, quota
 from tests.support.permit.follow_ups import TERMS, ends, overlap
@@ -125,7 +125,7 @@ def test_an_orphan_gets_the_values_from_before_the_permit(permits):
 
 @pytest.mark.e2e
 @pytest.mark.essential
-def test_an_orphan_keeps_a_repeated_value_that_the_parent_has_edited_but_no_added_one(permits):
+def test_an_orphan_gets_the_last_values_of_its_parent(permits):
     it = Baseline(permits, deletion="Orphan")
     it.render(quota(pods="10", services="3"))
     it.has(pods="10", services="3")
@@ -134,7 +134,7 @@ def test_an_orphan_keeps_a_repeated_value_that_the_parent_has_edited_but_no_adde
     it.has(pods="50", services="3", secrets="1", configmaps="1")
     it.stage.delete(it.parent)
     expire(permits, permit)
-    it.has(pods="10", services="3", configmaps="1")
+    it.has(pods="10", services="5", secrets="4", configmaps="1")
 
 
 @pytest.mark.e2e(but="after the end")
@@ -177,8 +177,31 @@ def test_an_edit_during_an_exception_needs_force_against_the_earlier_client(perm
     it.stage.becomes(it.quota, lambda live: "overridden" not in str(live))
 
 
+@pytest.mark.e2e(but="global")
+@pytest.mark.essential(only="local")
+@pytest.mark.parametrize("kind", ["global", "local"])
+def test_the_value_of_a_deleted_parent_does_not_return(permits, kind):
+    stage = permits.stage
+    stage.api.apply(quota(permits.home, services="3"), manager="helm").expect(201)
+    stage.manager(permits=True, patience=0)
+    merged = group(quota(permits.home, pods="10"), policy={"creation": "Merge", "protect": False})
+    if kind == "global":
+        parent = stage.global_resource("base", merged, scope="None")
+    else:
+        labels = {"copyhold.dev/tenant": stage.tenant()}
+        stage.api.merge_patch(ref("v1", "Namespace", permits.home), {"metadata": {"labels": labels}}).expect(200)
+        runner = clerk(permits, {"apiGroups": [""], "resources": ["resourcequotas"], "verbs": ["get", "create", "patch"]})
+        parent = stage.tenant_resource("base", permits.home, merged, serviceAccount={"name": runner.name})
+    stage.ready(parent)
+    permit = given(permits, permits.global_template("more", group(quota(pods="50"), policy=FORCED), **TERMS))
+    stage.delete(parent)
+    expire(permits, permit)
+    live = stage.read(quota(permits.home))
+    assert (live["spec"]["hard"], "copyhold" in str(live["metadata"])) == ({"services": "3"}, False)
+
+
 @pytest.mark.e2e
-def test_a_shared_field_of_an_unprotected_target_returns_to_the_client_first(permits):
+def test_a_shared_field_of_an_unprotected_target_returns_to_both_owners(permits):
     permits.stage.api.apply(quota(permits.home, pods="10"), manager="helm").expect(201)
     it = Baseline(permits, creation="Merge", protect=False)
     permit = given(permits, it.template)
@@ -187,7 +210,8 @@ def test_a_shared_field_of_an_unprotected_target_returns_to_the_client_first(per
     it.manager.restart()
     expire(permits, permit)
     entries = it.stage.read(it.quota)["metadata"]["managedFields"]
-    assert [entry["manager"] for entry in entries if "f:pods" in str(entry["fieldsV1"].get("f:spec"))] == ["helm"]
+    owners = {entry["manager"] for entry in entries if "f:pods" in str(entry["fieldsV1"].get("f:spec"))}
+    assert owners == {"helm", f"copyhold.dev/globaltenantresource/{it.parent['metadata']['uid']}"}
     it.manager.serves = lambda _name: True
     it.manager.restart()
     it.reports("Succeeded")

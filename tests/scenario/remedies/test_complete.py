@@ -14,6 +14,7 @@ FOLLOWED = {
     "test_capsule_tenants.py::test_a_cordoned_namespace_waits_and_the_others_continue": "NamespaceCordoned",
     "test_capsule_tenants.py::test_nothing_is_pruned_while_tenants_are_unknown": "TenantsUnknown",
     "permits/test_exceptions.py::test_a_field_goes_from_the_permit_to_the_present_value_of_the_parent": "Overridden",
+    "permits/test_superseded.py::test_a_new_value_wins_until_the_permit_is_requested_again": "Superseded",
     "test_cleaned_up_jobs.py::test_a_job_runs_again_only_when_its_manifest_changes": "CleanedUp",
     "test_drift.py::test_two_writers_that_fight_are_slowed_down_and_reported": "Contested",
     "test_fairness.py::test_a_tenant_at_its_limit_keeps_its_targets_and_gets_no_more": "TargetLimitReached",

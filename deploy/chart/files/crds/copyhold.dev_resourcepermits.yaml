@@ -1037,6 +1037,11 @@ spec:
                       type: array
                       items:
                         type: string
+                    blocks:
+                      description: The Helm release or the other tools that fail while the permit protects the object.
+                      type: array
+                      items:
+                        type: string
                     message:
                       description: Why the target cannot be applied, if it cannot.
                       type: string

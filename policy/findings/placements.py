@@ -6,10 +6,11 @@ from typing import NamedTuple
 from apis.intent import ScopeKind
 from apis.kind import EVERY, parents
 from apis.meta import ACTIVE_UNTIL_PREFIX, Key, Manifest, Ref, text_at
-from policy.ssa.baseline_values import owned_fields, recorded_values
-from policy.ssa.field_sets import ANNOTATIONS, readable
+from policy.permits.exceptions.preview import replaced_values
+from policy.permits.exceptions.record import records_of
+from policy.ssa.field_sets import ANNOTATIONS, fields_of, readable
 from policy.ssa.origin import PERMIT_MANAGER, display_title, origins
-from policy.ssa.ownership import Holding, summarize
+from policy.ssa.ownership import Holding, entry_of, summarize
 
 _KINDS = {kind.manager_prefix: kind.kind for kind in parents(EVERY)}
 
@@ -41,10 +42,11 @@ def placements_of(live: Manifest) -> Iterator[Placement]:
 
 
 def _permit_terms(live: Manifest, holding: Holding) -> tuple[str, tuple[str, ...]]:
-    owned = owned_fields(live, [holding])
+    owned = fields_of({"fieldsV1": entry_of(live, holding.manager)})
     end = f"{ACTIVE_UNTIL_PREFIX}{holding.parent}"
     until = text_at(live, "metadata", "annotations", end) if (*ANNOTATIONS, f"f:{end}") in owned else ""
-    return until, tuple(sorted({readable(field) for _, field in recorded_values(live, [holding], owned)}))
+    record = records_of(live).get(holding.manager)
+    return until, tuple(sorted(map(readable, owned.intersection(replaced_values(record, live))))) if record else ()
 
 
 def selection_of(spec: Manifest) -> Manifest:

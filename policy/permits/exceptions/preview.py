@@ -8,13 +8,15 @@ import orjson
 from apis.meta import GROUP, Key, Manifest, Ref
 from apis.reasons import Reason
 from policy.kube.conditions import cut
-from policy.plan.decision import Decision, Owner, Verb
+from policy.permits.exceptions.end import cannot_return
+from policy.permits.exceptions.recognition import overridable, overrides_of, previewed_key
+from policy.permits.exceptions.record import Earlier, Record, can_record, identity_of
+from policy.plan.decision import Decision, Verb
 from policy.plan.order import Plan
-from policy.plan.ownership.exceptions import can_record, overridable, previewed_key
 from policy.plan.ownership.ranking import ParentOf
-from policy.ssa.baseline_values import cannot_return, is_client, leaves, owned_fields, recorded_values, value_at
 from policy.ssa.field_sets import Field, readable
-from policy.ssa.ownership import summarize
+from policy.ssa.field_values import MISSING, stored_at, value_at
+from policy.ssa.fields import step
 from policy.withheld import templates_see_secrets
 
 LONGEST_VALUE = 200
@@ -24,34 +26,37 @@ _UNKNOWN = "a GlobalTenantResource"
 NEEDS_CONTROLLER = "At the end, the controller restores the earlier value. failSafe cannot do that during an outage."
 
 
-def override_texts(decision: Decision, owner: Owner, after: Manifest, parent_of: ParentOf, *, may_read: bool) -> Iterator[str]:
+def replaced_values(record: Record, after: Manifest) -> dict[Field, Earlier]:
+    """The earlier values that the object no longer has."""
+    return {field: each for field, each in record.earlier.items() if each.value not in (MISSING, stored_at(after, field))}
+
+
+def replaced_managers(record: Record, after: Manifest) -> set[str]:
+    """The field managers of those values."""
+    return {identity_of(owner)["manager"] for each in replaced_values(record, after).values() for owner in each.owners}
+
+
+def override_texts(decision: Decision, record: Record, after: Manifest, parent_of: ParentOf, *, may_read: bool) -> Iterator[str]:
     """One text for each overridden field in the result of a dry run. It has no value that a parent may have from a Secret.
 
     `may_read` is whether the requester may get the object. If not, the texts have only the new values.
     """
-    mine = [hold for hold in summarize(after).holdings if hold.manager == owner.manager]
     is_secret = decision.item.desired is None or decision.item.desired.write_options.secret
-    values = recorded_values(after, mine, owned_fields(after, mine))
-    for hold in () if values else overridable(decision.key, decision.item.live):
+    replaced = replaced_values(record, after)
+    for hold in () if replaced else overridable(decision.item):
         yield f"adds fields to the object of {parent_of(hold.parent) or _UNKNOWN}"
-    withheld = {field for writer, field in values if is_secret or _may_copy_secrets(writer, parent_of)}
-
-    def text(field: Field, before: Any, writer: object) -> str:
-        change = f": {_shown(before) if may_read else HIDDEN} to {_shown(value_at(after, field))}"
-        return f"{readable(field)}{'' if field in withheld else change}, overrides {writer}"
-
-    of_clients = {field: old for (writer, field), old in values.items() if is_client(writer) and old != value_at(after, field)}
-    of_parents = {field for writer, field in values if not is_client(writer)}
-    yield from (text(field, of_clients[field], "another client") for field in sorted(of_clients.keys() - of_parents))
-    for (uid, field), before in sorted(values.items()):
-        if not is_client(uid):
-            yield text(field, before, parent_of(uid) or _UNKNOWN)
+    for field, (value, owners) in sorted(replaced.items()):
+        is_withheld = is_secret or any(_may_copy_secrets(owner, parent_of) for owner in owners)
+        change = f": {_shown(value) if may_read else HIDDEN} to {_shown(value_at(after, field))}"
+        parents = [parent_of(owner) or _UNKNOWN for owner in sorted(owners) if "/" not in owner]
+        for writer in parents or ["another client"]:
+            yield f"{readable(field)}{'' if is_withheld else change}, overrides {writer}"
 
 
-def _may_copy_secrets(writer: str, parent_of: ParentOf) -> bool:
-    if is_client(writer):
-        return f"{GROUP}/" in writer  # a parent of another kind
-    parent = parent_of(writer)
+def _may_copy_secrets(owner: str, parent_of: ParentOf) -> bool:
+    if "/" in owner:
+        return f"{GROUP}/" in owner  # a parent of another kind
+    parent = parent_of(owner)
     return parent is None or templates_see_secrets(parent)
 
 
@@ -90,17 +95,16 @@ def _changes(row: Manifest, target: Manifest) -> Iterator[str]:
     changes = (text.rpartition(", overrides ")[0] for text in row.get("overrides") or ())
     replaced = [change for change in changes if ": " in change]
     yield from replaced
-    fields = leaves(target) if can_record(previewed_key(row)) else ()
-    values = {readable(field): value_at(target, field) for field in fields}
+    values = dict(_values_by_path(target)) if can_record(previewed_key(row)) else {}
     for path in row.get("paths") or ():
         if not any(change.startswith(f"{path}: ") for change in replaced):
             yield f"{path}: set to {_shown(values[path])}" if path in values else path
 
 
-def overrides_of(status: Manifest) -> dict[Key, list[str]]:
-    """The texts in a permit's preview, by target."""
-    rows = (row for row in status.get("preview") or () if row.get("overrides"))
-    return {previewed_key(row): row["overrides"] for row in rows}
+def _values_by_path(content: Manifest, path: str = "") -> Iterator[tuple[str, Any]]:
+    """A list is one value."""
+    for key, value in content.items():
+        yield from _values_by_path(value, path + step(key)) if isinstance(value, dict) else [(path + step(key), value)]
 
 
 def without_creates(plan: Plan, status: Manifest) -> Plan:

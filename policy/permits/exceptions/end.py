@@ -1,0 +1,120 @@
+"""Computes the end of an exception from the object and its record.
+
+One patch changes all values. The API server assigns them to Copyhold, so a second one returns them to their field managers.
+"""
+
+from functools import reduce
+
+from apis.meta import OVERRIDDEN_PREFIX, Key, Manifest, Ref
+from policy.permits.exceptions.record import current, identity_of, is_client, owned_by, records_of
+from policy.plan.decision import Item, Owner
+from policy.ssa.entries import (
+    PATCHER,
+    entries_of,
+    field_set,
+    granted,
+    is_own,
+    keeper,
+    own_entry,
+    pinned,
+    replacing,
+    revoked,
+    with_entries,
+)
+from policy.ssa.field_sets import (
+    ANNOTATIONS,
+    Field,
+    Fields,
+    as_tree,
+    containers_of,
+    fields_of,
+    is_entry,
+    readable,
+    with_ancestors,
+    within,
+)
+from policy.ssa.field_values import MISSING, differences, stored_at, value_at, with_value
+from policy.ssa.orphaning import own_marks
+from policy.ssa.ownership import MANAGER_PREFIX, entry_of, pointer
+
+
+def cannot_return(key: Key, path: str) -> bool:
+    """Whether the field is the size of a claim, which cannot shrink."""
+    return key[:2] == ("", "PersistentVolumeClaim") and path == ".spec.resources.requests.storage"
+
+
+def ended(item: Item, owner: Owner, found: Manifest) -> Manifest:
+    """The object with the earlier values, and without the fields that the permit has added."""
+    if (record := records_of(found).get(owner.manager)) is None:
+        return found
+    record = current(record, found, owner.manager)
+    others = fields_of(*(entry for entry in entries_of(found) if not is_own(entry, owner.manager)))
+    returning = (field for field, each in record.earlier.items() if each.value is not MISSING)
+    staying = with_ancestors([*others, *returning, *record.superseded])
+    containers = containers_of([*others, *record.earlier, *record.digests])
+    has_entry = entry_of(found, owner.manager) is not None
+
+    def stays(field: Field, rest: object) -> bool:
+        if is_entry(field):
+            return bool(within(record.superseded, [field]))
+        if field not in containers or not isinstance(rest, dict | list):
+            return cannot_return(Ref.of(found).key, readable(field))
+        # While managedFields are intact, a key without an owner is a default.
+        return any((*field, f"f:{key}") in staying for key in rest) if has_entry and isinstance(rest, dict) else bool(rest)
+
+    after = found
+    for field in sorted(record.earlier.keys() - _kept_fields(item, owner, found), reverse=True):  # a map follows its keys
+        if not stays(field, value_at(after, field)):
+            after = with_value(after, field, record.earlier[field].value)
+    return after
+
+
+def _kept_fields(item: Item, owner: Owner, found: Manifest) -> Fields:
+    """The fields of other writers. Admission lets a tenant apply a protected value, which must not prolong it."""
+    mine = item.live.held_by(owner.manager) if item.live else None
+    is_guarded = mine is not None and (mine.protects or (not owner.local and any(hold.protects for hold in item.managed_by)))
+    parents = [hold.manager for hold in (*item.managed_by, *item.higher) if hold not in item.lower]
+    ending = [owner.manager, *(override.hold.manager for override in item.overrides if not override.active)]
+
+    def keeps(entry: Manifest) -> bool:
+        is_writer = any(is_own(entry, parent) for parent in parents) if is_guarded else is_client(entry)
+        return is_writer and entry["manager"] not in ending
+
+    return fields_of(*filter(keeps, entries_of(found)))
+
+
+def with_earlier_owners(item: Item, owner: Owner, found: Manifest) -> Manifest:
+    """The `ended` object with the managedFields from which the permit's release changes no recorded field."""
+    if (record := records_of(found).get(owner.manager)) is None:
+        return found
+    version = found["apiVersion"]
+    own = [entry for entry in entries_of(found) if entry.get("manager") == PATCHER or is_own(entry, owner.manager)]
+    others = [entry for entry in entries_of(found) if entry not in own]
+    patched = fields_of(*(entry for entry in own if entry["manager"] == PATCHER))
+    ending = patched | (owned_by(found, owner.manager) - _kept_fields(item, owner, found))
+    values = {field: each.value for field, each in record.earlier.items() if each.value is not MISSING}
+    returned = [field for field, value in values.items() if field in ending or value == stored_at(found, field)]
+    for field in returned:
+        for identity in map(identity_of, record.earlier[field].owners):
+            if not identity["manager"].startswith(MANAGER_PREFIX) or entry_of(found, identity["manager"]) is not None:
+                others = granted(others, identity | {"apiVersion": version}, field_set([field]))
+
+    edited = with_ancestors(current(record, found, owner.manager).superseded) & {
+        field for field in record.earlier if is_entry(field)
+    }
+    others = granted(others, keeper(version), as_tree(within(owned_by(found, owner.manager), edited)))
+    stored = (*ANNOTATIONS, f"f:{OVERRIDDEN_PREFIX}{owner.parent}")  # a parent may have patched it
+    own = reduce(revoked, returned, own)
+    if stored in patched:
+        own = granted(revoked(own, stored), own_entry(owner.manager, version), field_set([stored]))
+    return with_entries(found, [*(entry for entry in own if entry.get("fieldsV1")), *others])
+
+
+def removal_patch(item: Item, owner: Owner, found: Manifest) -> list[Manifest] | None:
+    """The one patch that ends a permit without its managedFields entry. None if the record may be incomplete."""
+    record = records_of(found).get(owner.manager)
+    if record is None or record.version != found["apiVersion"]:
+        return None
+    marks = [{"op": "remove", "path": pointer(path)} for path in own_marks(found["metadata"], owner.parent)]
+    entries = [entry for entry in entries_of(found) if not is_own(entry, owner.manager)]
+    return pinned(found, [*marks, *differences(found, ended(item, owner, found)), *replacing(found, entries)])

@@ -1,0 +1,108 @@
+"""The parent's side of an exception: it writes to the permit's record what it would write to the object."""
+
+from dataclasses import replace
+from datetime import datetime
+
+from apis.copyhold.globaltenantresource import KIND as GLOBAL
+from apis.kind import Parent
+from apis.meta import Manifest, Ref
+from apis.reasons import Reason
+from policy.permits.exceptions.recognition import exceptions_of
+from policy.permits.exceptions.record import (
+    Earlier,
+    Record,
+    annotation,
+    current,
+    identity_of,
+    left_out,
+    owner_of,
+    present,
+    records_of,
+)
+from policy.plan.decision import Decision, Item, Owner
+from policy.plan.exception_hooks import ExceptionHooks
+from policy.plan.ownership.precedence import unforceable_conflicts
+from policy.plan.ownership.ranking import ParentOf
+from policy.plan.writing.apply_body import PreparedApply
+from policy.ssa.entries import entries_of, own_entry, pinned
+from policy.ssa.field_sets import Field, fields_of, named, readable
+from policy.ssa.field_values import MISSING, stored_at
+from policy.ssa.merge_lists import merged_paths
+from policy.ssa.overriding import changed_fields, listed
+from policy.ssa.ownership import MANAGER_PREFIX, pointer
+
+
+class ParentSide(ExceptionHooks):
+    """Only a GlobalTenantResource yields its fields. A TenantResource has a conflict with the permit."""
+
+    def with_overrides(self, item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Item:
+        """The item with the exceptions of its object."""
+        if not item.peers or parent.kind is not GLOBAL:
+            return item
+        return replace(item, overrides=tuple(override for _, override in exceptions_of(item, parent, parent_of, now)))
+
+    def must_read(self, decision: Decision, owner: Owner) -> bool:
+        """The records are on the object."""
+        return bool(decision.item.overrides)
+
+    def before_apply(self, writing: PreparedApply, owner: Owner, found: Manifest) -> PreparedApply:
+        """Leave out the fields of active exceptions, and overwrite those of ended ones."""
+        decision, desired = writing.decision, writing.decision.item.desired
+        if desired is None or not decision.item.overrides:
+            return writing
+        active = {override.hold.manager: override.active for override in decision.item.overrides}
+        records = {manager: record for manager, record in records_of(found).items() if manager in active}
+        changed = changed_fields(found, desired, fields_of(*entries_of(found)))
+        yielded, operations = set(), []
+        for manager, record in records.items():
+            earlier = dict(record.earlier)
+            for field in current(record, found, manager).digests.keys() & changed.union(earlier):
+                before, wanted = record.before(field) or present(found, field), stored_at(desired.manifest, field)
+                conflicts = wanted not in (MISSING, before.value) and _conflicts(decision, owner, field, before)
+                is_merged = field in named(*desired.policy.merge_lists)  # the earlier list has entries of other clients
+                earlier[field] = before if conflicts or is_merged else _applied(before, owner.parent, wanted)
+                if wanted is not MISSING and (active[manager] or conflicts):
+                    yielded.add(field)
+            operations += _rewrite(found, manager, replace(record, earlier=earlier))
+
+        return replace(
+            writing,
+            decision=replace(decision, left_out=Reason.OVERRIDDEN) if yielded else decision,
+            body=left_out(writing.body, yielded),
+            before=(*writing.before, *pinned(found, operations)),
+            previous=writing.previous.union(manager for manager in active if not active[manager]),
+        )
+
+    def before_release(self, owner: Owner, found: Manifest) -> list[Manifest]:
+        """A value that only this parent owns does not return."""
+        name = owner_of(own_entry(owner.manager, ""))
+        merged = named(*merged_paths(found, owner.parent))
+        operations = []
+        for manager, record in records_of(found).items():
+            own = {field: each for field, each in record.earlier.items() if name in each.owners and field not in merged}
+            released = {field: _applied(each, name, MISSING) for field, each in own.items()}
+            operations += _rewrite(found, manager, replace(record, earlier={**record.earlier, **released})) if own else []
+        return pinned(found, operations)
+
+
+def _applied(before: Earlier, name: str, wanted: object) -> Earlier:
+    """The state of a field after a forced apply."""
+    others = before.owners - {name}
+    if wanted is MISSING:
+        return Earlier(before.value, others) if others or name not in before.owners else Earlier()
+    return Earlier(wanted, (others if wanted == before.value else frozenset()) | {name})
+
+
+def _conflicts(decision: Decision, owner: Owner, field: Field, before: Earlier) -> bool:
+    """Whether a new value would have a conflict without the permit. A parent takes a protected field from later clients."""
+    item = decision.item
+    managers = {identity_of(name)["manager"] for name in before.owners} - {owner.manager, *(hold.manager for hold in item.lower)}
+    if (decision.created and decision.source.policy.protect) or listed(frozenset([field]), item.exclusive):
+        managers = {manager for manager in managers if manager.startswith(MANAGER_PREFIX)}
+    return bool(managers and unforceable_conflicts(decision, {readable(field): ", ".join(managers)}))
+
+
+def _rewrite(found: Manifest, manager: str, record: Record) -> list[Manifest]:
+    key, text = annotation(record, Ref.of(found).key, manager)
+    is_stored = found["metadata"]["annotations"].get(key, "" if record.earlier else text) == text
+    return [] if is_stored else [{"op": "add", "path": pointer(("metadata", "annotations", key)), "value": text}]

@@ -1,0 +1,184 @@
+"""The one record of an exception: the value and the field managers that each field would have without the permit.
+
+It is an annotation on the target, so that the permit's end needs only the object. Admission guards it.
+
+    overridden.copyhold.dev/<uid>: [["Apply/helm", ["f:spec", "f:hard", "f:pods"], "10"], ["", ["f:spec", "f:x"], null]]
+
+A row has an owner, a field and its earlier value. The owner is `<operation>/<field manager>`, the UID of a GlobalTenantResource,
+`Update/` if the value has no owner, or "" if the field has no value. Three more rows have the other parts of `Record`.
+"""
+
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import replace
+from typing import Any, NamedTuple
+
+import orjson
+
+from apis.copyhold.globaltenantresource import KIND as GLOBAL
+from apis.meta import MANAGED, OVERRIDDEN_PREFIX, Key, Manifest, Ref
+from apis.values import value_class
+from policy.kube import velero
+from policy.kube.contents import is_access
+from policy.ssa.entries import PATCHER, UNKNOWN, below, entries_of
+from policy.ssa.field_sets import LABELS, Field, Fields, containers_of, fields_of, with_ancestors, within
+from policy.ssa.field_values import MISSING, stored_at, value_at, without_fields
+from policy.ssa.origin import PERMIT_MANAGER
+from policy.ssa.ownership import entry_of, summarize
+from policy.ssa.payload import digest_of
+from policy.ssa.permit_marks import PermitMarks, permit_marks
+from policy.ssa.writers import WIPED, is_permit, without_marks
+from policy.upgrade.exceptions import NO_VALUE, Rows, converted, stored_rows
+
+_NO_OWNER = "Update/"
+_VERSION, _DIGESTS, _SUPERSEDED = ((NO_VALUE, (name,)) for name in ("f:apiVersion", "f:applied", "f:superseded"))
+
+
+class Earlier(NamedTuple):
+    """The state of one field without the permit."""
+
+    value: Any = MISSING
+    owners: frozenset[str] = frozenset()
+
+
+@value_class
+class Record:
+    """The record of one permit on one object."""
+
+    earlier: Mapping[Field, Earlier]  # what the permit has added or replaced; an added list entry stands for its fields
+    digests: Mapping[Field, str]  # of the permit's own values
+    superseded: Mapping[Field, str]  # the fields that it leaves alone, with the field manager that has changed each
+    version: str  # the API version, if `earlier` is known to be complete
+
+    def before(self, field: Field) -> Earlier | None:
+        """The earlier state of a field. None if the permit has only repeated its value."""
+        is_added = not self.earlier.keys().isdisjoint(with_ancestors([field]))
+        return self.earlier.get(field, Earlier() if is_added else None)
+
+    def leaving(self, superseded: Mapping[Field, str]) -> "Record":
+        """The record that has forgotten these fields."""
+        gone = within([*self.earlier, *self.digests], superseded)
+        earlier = {field: each for field, each in self.earlier.items() if field not in gone}
+        digests = {field: each for field, each in self.digests.items() if field not in gone}
+        return Record(earlier, digests, {**self.superseded, **superseded}, self.version)
+
+
+def can_record(key: Key) -> bool:
+    """Whether a permit stores the earlier values of an object. Otherwise it only removes its fields.
+
+    Tools print annotations, which rules out Secrets. In a role or a binding, a restored value could undo a revocation.
+    """
+    return not is_access(key, generated=False)
+
+
+def records_of(found: Manifest) -> dict[str, Record]:
+    """The records by the field manager of their permit. A user can forge those that `permit_marks` omits."""
+    return {permit.manager: _read(found, permit) for permit in permit_marks(Ref.of(found).key, found["metadata"])}
+
+
+def _read(found: Manifest, permit: PermitMarks) -> Record:
+    own = owned_by(found, permit.manager)
+    rows = stored_rows(found, permit.uid)
+    if _DIGESTS not in rows:
+        rows = converted(rows, found, permit.uid, own, fields_of(*entries_of(found)), has_list=permit.has_field_list)
+    version, digests, superseded = (rows.pop(key, "") for key in (_VERSION, _DIGESTS, _SUPERSEDED))
+
+    earlier: dict[Field, Earlier] = {}
+    for (owner, field), value in rows.items():
+        owners = (earlier.get(field, Earlier()).owners | {owner}) - {_NO_OWNER}
+        earlier[field] = Earlier() if owner == NO_VALUE else Earlier(value, owners)
+    record = Record(earlier, _by_field(digests), _by_field(superseded), version)
+    if digests:
+        return record
+    # Without digests, a value counts as the permit's unless it is absent, or a client has taken it.
+    taken = fields_of(*filter(is_client, entries_of(found))) - own
+    fields = leaves(own.union(earlier))
+    present = (field for field in fields - taken if field in own or stored_at(found, field) is not MISSING)
+    return replace(record, digests=dict.fromkeys(fields, "") | digests_of(found, present))
+
+
+def _by_field(pairs: Iterable[Any]) -> dict[Field, str]:
+    return {tuple(field): text for field, text in pairs}
+
+
+def annotation(record: Record, key: Key, manager: str) -> tuple[str, str]:
+    """The key and the value of the annotation."""
+    rows: Rows = {
+        _VERSION: record.version,
+        _DIGESTS: sorted(record.digests.items()) if can_record(key) else [],
+        _SUPERSEDED: sorted(record.superseded.items()),
+    }
+    for field, (value, owners) in record.earlier.items():
+        rows |= {(NO_VALUE, field): None} if value is MISSING else {(owner, field): value for owner in owners or [_NO_OWNER]}
+    text = orjson.dumps([(*row, rows[row]) for row in sorted(rows)], option=orjson.OPT_SORT_KEYS).decode()
+    return OVERRIDDEN_PREFIX + manager.removeprefix(PERMIT_MANAGER), text
+
+
+def current(record: Record, found: Manifest, manager: str, *, insists: bool = True) -> Record:
+    """The record without the fields that a client has changed, unless a parent protects them.
+
+    A permit that `insists` also keeps a field that has its earlier value again.
+    """
+    own = owned_by(found, manager)
+    protecting = {hold.parent for hold in summarize(found).holdings if hold.protects}
+    superseded = {}
+    for field, digest in digests_of(found, record.digests.keys() - own).items():
+        if digest == record.digests[field]:
+            continue
+        changed = min((each for each in with_ancestors([field]) if stored_at(found, each) is MISSING), default=field)
+        before = record.before(changed)
+        if before is None or not (before.owners & protecting or (insists and before.value == stored_at(found, changed))):
+            superseded[changed] = writer_of(found, changed)
+    return record.leaving(superseded)
+
+
+def digests_of(found: Manifest, fields: Iterable[Field]) -> dict[Field, str]:
+    """A short digest of each value."""
+    values = {field: stored_at(found, field) for field in fields}
+    return {field: digest_of([] if value is MISSING else [value])[:8] for field, value in values.items()}
+
+
+def present(found: Manifest, field: Field) -> Earlier:
+    """The value of a field, with its owners apart from the permits."""
+    entries = (entry for entry in entries_of(found) if not is_permit(entry) and below(entry, field) is not None)
+    return Earlier(stored_at(found, field), frozenset(map(owner_of, entries)))
+
+
+def owner_of(entry: Manifest) -> str:
+    """The name of a managedFields entry in a record. A write to `scale` counts as an update of the object."""
+    operation = "Update" if entry.get("subresource") else entry["operation"]
+    return f"{operation}/{entry.get('manager', '')}".removeprefix(f"Apply/{GLOBAL.manager_prefix}/")
+
+
+def identity_of(owner: str) -> Manifest:
+    """The inverse of `owner_of`."""
+    operation, _, manager = (owner if "/" in owner else f"Apply/{GLOBAL.manager_prefix}/{owner}").partition("/")
+    return {"manager": manager, "operation": operation}
+
+
+def writer_of(found: Manifest, field: Field) -> str:
+    """The field manager of the client that has a field, or ""."""
+    return next((each["manager"] for each in entries_of(found) if is_client(each) and below(each, field) is not None), "")
+
+
+def is_client(entry: Manifest) -> bool:
+    """Whether an entry shows a deliberate write, and not a restore, a loss of managedFields, or a patch by Copyhold."""
+    is_copy = entry.get("operation") == "Update" and below(entry, (*LABELS, f"f:{MANAGED}")) is not None
+    return not is_copy and entry.get("manager", WIPED) not in (WIPED, UNKNOWN, PATCHER, velero.FIELD_MANAGER)
+
+
+def owned_by(found: Manifest, manager: str) -> Fields:
+    """The fields of a parent or a permit, apart from Copyhold's labels and annotations."""
+    return without_marks(fields_of({"fieldsV1": entry_of(found, manager)}))
+
+
+def leaves(fields: Fields) -> Fields:
+    """Those of the fields that contain no other."""
+    return fields - containers_of(fields)
+
+
+def left_out(body: Manifest, fields: Collection[Field]) -> Manifest:
+    """The apply without these fields, and without the maps and lists that become empty. It would own those as a whole."""
+    body = without_fields(body, fields)
+    for container in sorted(containers_of(fields), reverse=True):
+        body = body if value_at(body, container) else without_fields(body, [container])
+    return body

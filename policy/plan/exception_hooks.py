@@ -1,0 +1,51 @@
+"""The points at which a parent or a permit takes part in an exception. `policy/permits/exceptions` has the two sides."""
+
+from collections.abc import Iterable
+from datetime import datetime
+from functools import cache
+from pkgutil import resolve_name
+
+from apis.kind import Parent
+from apis.meta import Key, Manifest
+from policy.plan.decision import Decision, Item, Owner
+from policy.plan.ownership.ranking import ParentOf
+from policy.plan.writing.apply_body import PreparedApply
+
+
+class ExceptionHooks:
+    """The rules of a kind that takes no part. Another kind names its subclass in `Traits.exception_hooks`."""
+
+    def with_overrides(self, item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Item:
+        """The item with the exceptions that concern the parent."""
+        return item
+
+    def must_read(self, decision: Decision, owner: Owner) -> bool:
+        """Whether an apply to an existing object needs `before_apply`."""
+        return False
+
+    def before_apply(self, writing: PreparedApply, owner: Owner, found: Manifest) -> PreparedApply:
+        """The apply for this version of the object. If it has `found`, a dry run and `with_record` follow."""
+        return writing
+
+    def with_record(self, writing: PreparedApply, owner: Owner, after: Manifest) -> Manifest:
+        """The body of the apply, given the result of its dry run."""
+        return writing.body
+
+    def before_release(self, owner: Owner, found: Manifest) -> list[Manifest]:
+        """The patch that takes the parent out of the records of permits."""
+        return []
+
+    def overridden_keys(self, before: Parent, after: Parent) -> Iterable[Key]:
+        """The objects whose other parents must notice this change of the parent."""
+        return ()
+
+
+def exception_hooks_of(parent: Parent | Owner) -> ExceptionHooks:
+    """The hooks of a parent. They are loaded at their first use."""
+    return _load(parent.traits.exception_hooks)
+
+
+@cache
+def _load(name: str) -> ExceptionHooks:
+    hooks: ExceptionHooks = resolve_name(name)()
+    return hooks
