@@ -32,8 +32,8 @@ The API server updates managedFields before admission, and removes each changed 
 managers. An update therefore keeps a parent's fields exactly if it keeps that parent's entry.
 
 The API server can preselect objects only by label, so Copyhold's metadata can be forged on an object without the label. It has no
-effect there, and a parent cannot adopt the object until it is removed. One gap remains: a Pod eviction is not a DELETE.
-The controller recreates the Pod.
+effect there, and a parent cannot adopt the object while it has the label of that parent too.
+One gap remains: a Pod eviction is not a DELETE. The controller recreates the Pod.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -201,7 +201,6 @@ _WATCHED_KINDS = [
     "ServiceAccount",
 ]
 _ORIGIN = f"variables.marks[?('{ORIGIN_PREFIX}' + uid)]"
-_HAS_ENDED = f"!(('{PARENT_PREFIX}' + uid) in object.metadata.labels) && {_ORIGIN}.orValue('').contains(' {PERMIT_TITLE}')"
 _ITSELF = (
     "request.kind.kind + '.' + request.kind.group + '/' + object.metadata.?namespace.orValue('') + '/' + object.metadata.name"
 )
@@ -298,10 +297,10 @@ _VARIABLES = {
         f" && variables.parents.all(uid, ('{ACTIVE_UNTIL_PREFIX}' + uid) in variables.oldMarks"
         f" || variables.oldMarks[?('{ORIGIN_PREFIX}' + uid)].orValue('').contains(' {PERMIT_TITLE}'))"
     ),
-    # The controller removes the annotations of an ended permit before its apply, which it cannot do before a dry run.
+    # The controller removes the annotations of a parent without a label before its apply, which it cannot do before a dry run.
     "forged": (
         f"variables.marks.filter(k, {_names_itself('variables.marks')} && k != '{TARGET_PREFIX}' + variables.parent"
-        f" && !(request.?dryRun.orValue(false) && [k.substring({len(TARGET_PREFIX)})].all(uid, {_HAS_ENDED})))"
+        f" && !(request.?dryRun.orValue(false) && !(k.replace('{TARGET_PREFIX}', '{PARENT_PREFIX}') in object.metadata.labels)))"
     ),
     "place": (
         "request.?namespace.orValue('') != '' && request.resource.resource != 'namespaces'"

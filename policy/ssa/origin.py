@@ -16,11 +16,13 @@ label, because `kubectl rollout undo` brings back the annotations of an ended pe
 from collections.abc import Iterable, Iterator
 
 from apis.meta import (
+    ACCOUNT_PREFIX,
     GROUP,
     MANAGED,
     ORIGIN_PREFIX,
     OVERRIDDEN_PREFIX,
     PARENT_PREFIX,
+    TARGET_PREFIX,
     Key,
     Manifest,
 )
@@ -103,17 +105,12 @@ def left_origin(key: Key, stated: Iterable[Origin]) -> Origin | None:
 
 
 def unguarded(metadata: Manifest) -> list[str]:
-    """The annotations that any user may have written: those of a permit without its label, and an origin without MANAGED."""
+    """The annotations that any user may have written: those of a parent without its label, and the origins without MANAGED."""
     labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
-    named = (key.rpartition("/")[2] for key, value in annotations.items() if _is_of_permit(key, value))
-    permits = {*unnamed_permits(metadata), *named}
-    ended = tuple(f".{GROUP}/{uid}" for uid in permits if MANAGED not in labels or f"{PARENT_PREFIX}{uid}" not in labels)
-    return [key for key in annotations if key.endswith(ended) or (MANAGED not in labels and key.startswith(ORIGIN_PREFIX))]
-
-
-def _is_of_permit(key: str, value: str) -> bool:
-    is_origin = key.startswith(ORIGIN_PREFIX) and value.rpartition(" ")[2].startswith(PERMIT_TITLE)
-    return is_origin or key.startswith(OVERRIDDEN_PREFIX)
+    named = {key.rpartition("/")[2] for key in annotations if key.startswith((ORIGIN_PREFIX, OVERRIDDEN_PREFIX, TARGET_PREFIX))}
+    prefixes = () if MANAGED in labels else (ORIGIN_PREFIX, *(ACCOUNT_PREFIX + uid for uid in unnamed_permits(metadata)))
+    suffixes = tuple(f".{GROUP}/{uid}" for uid in named if PARENT_PREFIX + uid not in labels)
+    return [key for key in annotations if key.startswith(prefixes) or key.endswith(suffixes)]
 
 
 def display_title(title: str) -> str:

@@ -25,8 +25,8 @@ def compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created: 
     mine = live.held_by(owner.manager)
     if mine is None:
         return Reason.DRIFTED if repairs else Reason.UNCHANGED
-    has_yielded = record.entry != record.fields or record.reason == Reason.OVERRIDDEN
-    expected = yielding_fields(item, live, mine) if has_yielded else mine.fields
+    has_exception_ended = record.reason == Reason.OVERRIDDEN and not any(each.active for each in item.overrides)
+    expected = yielding_fields(item, live, mine) if has_exception_ended or record.entry != record.fields else mine.fields
     drifted = record.fields != expected or (mine.mark == "created") != created
     if repairs and drifted:
         return Reason.DRIFTED

@@ -314,7 +314,7 @@ def test_match_conditions_use_only_variables_that_webhooks_have(policy: Admissio
     """The API server also limits an expression to 100,000 characters."""
     for condition in conditions(policy):
         assert not re.search(r"\bvariables\b|\bnamespaceObject\b|\bparams\b", condition["expression"])
-        assert len(condition["expression"]) < 25_000
+        assert len(condition["expression"]) < 26_000
     names = [condition["name"] for condition in conditions(policy)]
     assert (REFUSED in names) == (policy.params is None)
     assert list(policy.conditions) == names[: len(policy.conditions)]

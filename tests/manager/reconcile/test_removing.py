@@ -25,6 +25,7 @@ from tests.support.pruning import ACCOUNT, CONTROLLER, ENDED, MAP, NOW, TERMINAT
 release = ACTIONS[Verb.RELEASE]
 VERBS = {remove: Verb.REMOVE, release: Verb.RELEASE, orphan: Verb.ORPHAN}
 PERMIT = replace(OWNER, temporary=True)
+ENDING = replace(PERMIT, manager=f"copyhold.dev/resourcepermit/{ME}")
 TITLED = replace(OWNER, title="GlobalTenantResource//baseline")
 IMMUTABLE = Rejected("immutable", frozenset({"spec"}), immutable=True)
 
@@ -289,7 +290,7 @@ def restored(scene):
 
 
 async def test_a_restored_target_loses_the_fields_of_its_permit_in_one_patch(scene):
-    outcome = await perform(scene, release, restored(scene), PERMIT, Reason.RESTORED)
+    outcome = await perform(scene, release, restored(scene), ENDING, Reason.RESTORED)
     assert (outcome.record, outcome.wrote, scene.cluster.sent) == (None, True, [("patch", ACCOUNT, ME)])
     assert scene.read(MAP)["data"] == {"a": "1"}
 
@@ -297,5 +298,5 @@ async def test_a_restored_target_loses_the_fields_of_its_permit_in_one_patch(sce
 async def test_a_refused_release_of_a_restored_target_does_not_quote_its_content(scene):
     scene.cluster.problems["patch"] = Invalid(Reason.INVALID, "s3cret is invalid")
     with pytest.raises(Blocked, match="copyhold release") as raised:
-        await perform(scene, release, restored(scene), PERMIT, Reason.RESTORED)
+        await perform(scene, release, restored(scene), ENDING, Reason.RESTORED)
     assert "s3cret" not in str(raised.value)
