@@ -216,6 +216,8 @@ def _contains_all(live: Container[object], entries: Iterable[object]) -> bool:
 
 async def send(cluster: Cluster, owner: Owner, writing: PreparedApply) -> Applied:
     """Send the preparatory patch, if any, and then the apply. Raises the problems of `Cluster.apply`."""
+    if writing.whole is not None:
+        await _apply(cluster, owner, writing.decision, writing.whole, force=True, dry_run=True)
     patched = await patch(cluster, owner, writing.decision, list(writing.before)) if writing.before else None
     if patched is not None and patched.item.live is not None:
         metadata = writing.body["metadata"] | {"resourceVersion": patched.item.live.version}

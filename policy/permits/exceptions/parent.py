@@ -70,6 +70,7 @@ class ParentSide(ExceptionHooks):
             decision=replace(decision, left_out=Reason.OVERRIDDEN) if yielded else decision,
             body=left_out(writing.body, yielded),
             before=(*writing.before, *pinned(found, operations)),
+            whole=writing.body if operations else None,
             previous=writing.previous.union(manager for manager in active if not active[manager]),
         )
 

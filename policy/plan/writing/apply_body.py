@@ -16,6 +16,7 @@ class PreparedApply:
     before: tuple[Manifest, ...] = ()
     merged: frozenset[str] = frozenset()  # the paths of merged lists, which are taken over even without `force`
     previous: frozenset[str] = frozenset()  # the field managers whose values the apply may overwrite
+    whole: Manifest | None = None  # the body with the values that `before` writes to a permit's record; it must be valid too
     found: Manifest | None = None  # the object, if the apply of a permit must record its earlier values
 
 

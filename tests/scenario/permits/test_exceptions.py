@@ -57,6 +57,18 @@ def test_a_follow_up_continues_the_exception_but_a_second_permit_is_refused(perm
 
 
 @pytest.mark.e2e
+@pytest.mark.essential
+def test_an_invalid_value_of_the_parent_is_reported_at_once_and_does_not_prevent_the_end(permits):
+    """A tenant may choose that value, in a label of its namespace or in a source."""
+    it = Baseline(permits)
+    permit = given(permits, it.template)
+    it.render(quota(pods="-1"))
+    it.stage.ready(it.parent, "False")
+    expire(permits, permit)
+    it.has(pods="10")
+
+
+@pytest.mark.e2e
 def test_a_field_that_the_parent_has_dropped_ends_with_the_permit(permits):
     it = Baseline(permits)
     permit = given(permits, it.template)
