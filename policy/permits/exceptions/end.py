@@ -10,6 +10,7 @@ from policy.permits.exceptions.record import current, identity_of, is_client, ow
 from policy.plan.decision import Item, Owner
 from policy.ssa.entries import (
     PATCHER,
+    Entries,
     entries_of,
     field_set,
     granted,
@@ -24,7 +25,6 @@ from policy.ssa.entries import (
 from policy.ssa.field_sets import (
     ANNOTATIONS,
     Field,
-    Fields,
     as_tree,
     containers_of,
     fields_of,
@@ -62,15 +62,15 @@ def ended(item: Item, owner: Owner, found: Manifest) -> Manifest:
         # While managedFields are intact, a key without an owner is a default.
         return any((*field, f"f:{key}") in staying for key in rest) if has_entry and isinstance(rest, dict) else bool(rest)
 
-    after = found
-    for field in sorted(record.earlier.keys() - _kept_fields(item, owner, found), reverse=True):  # a map follows its keys
+    after, kept = found, fields_of(*_other_writers(item, owner, found))
+    for field in sorted(record.earlier.keys() - kept, reverse=True):  # a map follows its keys
         if not stays(field, value_at(after, field)):
             after = with_value(after, field, record.earlier[field].value)
     return after
 
 
-def _kept_fields(item: Item, owner: Owner, found: Manifest) -> Fields:
-    """The fields of other writers. Admission lets a tenant apply a protected value, which must not prolong it."""
+def _other_writers(item: Item, owner: Owner, found: Manifest) -> Entries:
+    """The entries whose fields stay. Admission lets a tenant apply a protected value, which must not prolong it."""
     mine = item.live.held_by(owner.manager) if item.live else None
     is_guarded = mine is not None and (mine.protects or (not owner.local and any(hold.protects for hold in item.managed_by)))
     parents = [hold.manager for hold in (*item.managed_by, *item.higher) if hold not in item.lower]
@@ -80,7 +80,7 @@ def _kept_fields(item: Item, owner: Owner, found: Manifest) -> Fields:
         is_writer = any(is_own(entry, parent) for parent in parents) if is_guarded else is_client(entry)
         return is_writer and entry["manager"] not in ending
 
-    return fields_of(*filter(keeps, entries_of(found)))
+    return list(filter(keeps, entries_of(found)))
 
 
 def with_earlier_owners(item: Item, owner: Owner, found: Manifest) -> Manifest:
@@ -88,26 +88,22 @@ def with_earlier_owners(item: Item, owner: Owner, found: Manifest) -> Manifest:
     if (record := records_of(found).get(owner.manager)) is None:
         return found
     version = found["apiVersion"]
-    own = [entry for entry in entries_of(found) if entry.get("manager") == PATCHER or is_own(entry, owner.manager)]
-    others = [entry for entry in entries_of(found) if entry not in own]
-    patched = fields_of(*(entry for entry in own if entry["manager"] == PATCHER))
-    ending = patched | (owned_by(found, owner.manager) - _kept_fields(item, owner, found))
+    own, writers = owned_by(found, owner.manager), _other_writers(item, owner, found)
+    patched = fields_of(*(entry for entry in entries_of(found) if entry.get("manager") == PATCHER))
+    ending = patched | (own - fields_of(*writers))
     values = {field: each.value for field, each in record.earlier.items() if each.value is not MISSING}
     returned = [field for field, value in values.items() if field in ending or value == stored_at(found, field)]
+    stored = patched & {(*ANNOTATIONS, f"f:{OVERRIDDEN_PREFIX}{owner.parent}")}  # a parent has changed the record
+
+    rest = reduce(revoked, (*returned, *stored), [entry for entry in entries_of(found) if entry not in writers])
+    entries = granted([*writers, *rest], own_entry(owner.manager, version), as_tree(stored))
     for field in returned:
         for identity in map(identity_of, record.earlier[field].owners):
             if not identity["manager"].startswith(MANAGER_PREFIX) or entry_of(found, identity["manager"]) is not None:
-                others = granted(others, identity | {"apiVersion": version}, field_set([field]))
-
-    edited = with_ancestors(current(record, found, owner.manager).superseded) & {
-        field for field in record.earlier if is_entry(field)
-    }
-    others = granted(others, keeper(version), as_tree(within(owned_by(found, owner.manager), edited)))
-    stored = (*ANNOTATIONS, f"f:{OVERRIDDEN_PREFIX}{owner.parent}")  # a parent may have patched it
-    own = reduce(revoked, returned, own)
-    if stored in patched:
-        own = granted(revoked(own, stored), own_entry(owner.manager, version), field_set([stored]))
-    return with_entries(found, [*(entry for entry in own if entry.get("fieldsV1")), *others])
+                entries = granted(entries, identity | {"apiVersion": version}, field_set([field]))
+    edited = filter(is_entry, with_ancestors(current(record, found, owner.manager).superseded).intersection(record.earlier))
+    entries = granted(entries, keeper(version), as_tree(within(own, edited)))
+    return with_entries(found, [entry for entry in entries if entry.get("fieldsV1")])
 
 
 def removal_patch(item: Item, owner: Owner, found: Manifest) -> list[Manifest] | None:

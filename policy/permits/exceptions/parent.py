@@ -95,10 +95,11 @@ def _applied(before: Earlier, name: str, wanted: object) -> Earlier:
 
 
 def _conflicts(decision: Decision, owner: Owner, field: Field, before: Earlier) -> bool:
-    """Whether a new value would have a conflict without the permit. A parent takes a protected field from later clients."""
+    """Whether a new value would have a conflict without the permit. A parent takes a protected field from its co-owners."""
     item = decision.item
     managers = {identity_of(name)["manager"] for name in before.owners} - {owner.manager, *(hold.manager for hold in item.lower)}
-    if (decision.created and decision.source.policy.protect) or listed(frozenset([field]), item.exclusive):
+    is_protected = (decision.created and decision.source.policy.protect) or listed(frozenset([field]), item.exclusive)
+    if is_protected and owner.parent in before.owners:
         managers = {manager for manager in managers if manager.startswith(MANAGER_PREFIX)}
     return bool(managers and unforceable_conflicts(decision, {readable(field): ", ".join(managers)}))
 

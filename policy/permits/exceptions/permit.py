@@ -32,8 +32,8 @@ from policy.plan.messages.failures import some
 from policy.plan.ownership.precedence import locks
 from policy.plan.ownership.ranking import ParentOf
 from policy.plan.writing.apply_body import PreparedApply
-from policy.ssa.entries import entries_of, is_own
-from policy.ssa.field_sets import Field, Fields, containers_of, fields_of, is_entry, readable, with_ancestors, within
+from policy.ssa.entries import entries_of, granted, is_own, keeper, pinned, replacing
+from policy.ssa.field_sets import Field, Fields, as_tree, containers_of, fields_of, is_entry, readable, with_ancestors, within
 from policy.ssa.field_values import MISSING, stored_at
 from policy.ssa.overriding import changed_fields
 from policy.ssa.payload import annotated
@@ -69,7 +69,10 @@ class PermitSide(ExceptionHooks):
             reason = Reason.CONTESTED if _is_contested(decision) else Reason.SUPERSEDED
             decision = replace(decision, left_out=reason, message=_describe(record.superseded))
         body = in_live_order(left_out(writing.body, record.superseded), found)
-        return replace(writing, decision=decision, body=body, found=found)
+        # After a loss of managedFields, a client's value has no owner, and would be removed with its map.
+        unowned = rendered(frozenset(record.superseded), found) - with_ancestors(fields_of(*entries_of(found)))
+        keeping = pinned(found, replacing(found, granted(entries_of(found), keeper(found["apiVersion"]), as_tree(unowned))))
+        return replace(writing, decision=decision, body=body, found=found, before=(*writing.before, *keeping))
 
     def with_record(self, writing: PreparedApply, owner: Owner, after: Manifest) -> Manifest:
         """The body with the record."""

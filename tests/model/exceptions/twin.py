@@ -28,8 +28,8 @@ def owners(live):
 
     for entry in live["metadata"].get("managedFields") or ():
         if entry.get("subresource") != "status":
-            parts = (entry["operation"], entry["manager"], entry.get("subresource"))
-            visit(entry["fieldsV1"], live, "", "/".join(filter(None, parts)))
+            # A value from `scale` returns to an entry of the same manager for the object itself.
+            visit(entry["fieldsV1"], live, "", f"{entry['operation']}/{entry['manager']}")
     return {path: sorted(managers) for path, managers in found.items()}
 
 
