@@ -18,8 +18,8 @@ from apis.meta import (
 )
 from apis.values import value_class
 from policy.kube.velero import EXCLUDE_LABEL
-from policy.ssa.entries import entries_of, is_own, keeper, replacing, version_test, with_granted
-from policy.ssa.field_sets import Field, as_tree, fields_of
+from policy.ssa.entries import entries_of, is_own, keeper, replacing, revoked, version_test, with_entries, with_granted
+from policy.ssa.field_sets import LABELS, Field, as_tree, fields_of
 from policy.ssa.origin import LEFT, PERMIT_MANAGER, PERMIT_TITLE, origin_value, origins, protection_in
 from policy.ssa.ownership import Holding, field_manager, may_exist, observe, pointer, without_finalizer, without_owner
 from policy.ssa.payload import digest_of, is_mark
@@ -101,6 +101,17 @@ def _with_shared_fields_kept(found: Manifest, holder: str) -> Manifest:
         return found
     shared = without_marks(fields_of(own)) & fields_of(*permits)
     return with_granted(found, keeper(own["apiVersion"]), as_tree(shared))
+
+
+def with_label_for_others(found: Manifest, holder: str) -> Manifest:
+    """The object in which a release keeps the label MANAGED for a parent that has lost its managedFields entry."""
+    labels = found["metadata"].get("labels") or {}
+    named = {key.removeprefix(PARENT_PREFIX) for key in labels if key.startswith(PARENT_PREFIX)}
+    if named <= {holder.rpartition("/")[2], *(hold.parent for hold in observe(found).holdings)}:
+        return found
+    own = [entry for entry in entries_of(found) if is_own(entry, holder)]
+    others = [entry for entry in entries_of(found) if entry not in own]
+    return with_entries(found, [*others, *revoked(own, (*LABELS, f"f:{MANAGED}"))])
 
 
 def own_marks(metadata: Manifest, uid: str) -> list[tuple[str, ...]]:

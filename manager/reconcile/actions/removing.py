@@ -32,7 +32,7 @@ from policy.plan.writing.write_options import has_merged, member
 from policy.ssa.entries import entries_of, pinned, replacing, version_test
 from policy.ssa.hand_over import before_release
 from policy.ssa.merge_lists import leave
-from policy.ssa.orphaning import leaving_patch, orphan_patch
+from policy.ssa.orphaning import leaving_patch, orphan_patch, with_label_for_others
 from policy.ssa.ownership import Holding, field_manager, observe, pointer, without_owner
 from policy.ssa.payload import identity_only
 from policy.ssa.shared_maps import emptying_patch, without_shared_maps
@@ -90,7 +90,7 @@ async def read_for_release(options: ExecuteOptions, owner: Owner, decision: Deci
 
 async def prepare_release(options: ExecuteOptions, owner: Owner, decision: Decision, found: Manifest, safe: Manifest) -> Decision:
     """Write the managedFields of `safe`, and remove the content that an apply cannot. Returns the decision for the result."""
-    safe = without_shared_maps(safe, owner.manager)
+    safe = with_label_for_others(without_shared_maps(safe, owner.manager), owner.manager)
     operations = replacing(found, entries_of(safe)) + leave(safe, member(decision, owner))
     if decision.labels_orphan:
         operations += _orphan_label(found)

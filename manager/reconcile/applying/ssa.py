@@ -91,7 +91,7 @@ async def _track_fields(cluster: Cluster, owner: Owner, decision: Decision, live
     """Send an empty apply to an object without managedFields. The API server then lists all fields in one entry."""
     resource = resource_for(decision)
     key = decision.key
-    body = identity_only(Ref(key.group, resource.version, key.kind, key.namespace, key.name), live.uid, live.version)
+    body = identity_only(Ref(key.group, resource.version, key.kind, key.namespace, key.name), live.uid, version_for(decision))
     applied = await cluster.apply(
         resource,
         key.namespace,

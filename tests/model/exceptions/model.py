@@ -48,6 +48,7 @@ class World:
     maximum: str = ""
     overlapping: bool = False
     wiped: bool = False
+    is_uncertain: bool = False
     cordoned: bool = False
     force: bool = False
     busy: bool = False
@@ -62,6 +63,7 @@ class World:
             case "set":
                 self.rendered = with_value(self.rendered, name, value)
             case "delete" | "orphan":
+                self.is_uncertain = verb == "orphan" or self.parent_protects
                 self.parent, self.rendered, self.exists = "none", {}, self.merges or verb == "orphan"
             case "toggle":
                 setattr(self, name, not getattr(self, name))
@@ -118,13 +120,17 @@ def _parent_steps(world, name, random):
 
 
 def _client_steps(world, name, random):
+    """A permit keeps a deleted parent's protection until its next reconcile, and an orphan may have no managedFields."""
     steps = []
+    if world.is_uncertain:
+        return steps
     if world.is_writable:
         client = random.choice(tuple(CLIENTS))
         # Without managedFields, an apply cannot drop a field.
         value = random.choice(CLIENTS[client] + ("none",) * (not world.wiped))
         steps += [(client, name, value)] * 4 + [(client, name, value, "down"), ("helm",), ("helm",)]
-        steps += [("kubectl", name, random.choice(CLIENTS["kubectl"]), "wipe")] * (name in world.permits)
+        # After that, the first writer decides a conflict of a merging parent, with or without a permit.
+        steps += [("kubectl", name, random.choice(CLIENTS["kubectl"]), "wipe")] * (name in world.permits and not world.merges)
     if world.is_scalable:
         steps += [("scale", random.choice(("0", "3", "10")))] * 3 + [("autoscale", "5"), ("rollout",), ("rollout",)]
         steps += [("undo",)] * (1 if world.permits else 4)

@@ -25,6 +25,8 @@ REGRESSIONS = [
     "start none; helm pods 4; grant pods; helm services 3; end pods; helm services 3",
     "start none; helm pods 4; grant pods open; kubectl pods 6 wipe; restart",
     "start none; grant pods open; grant services open; kubectl pods 6 wipe",
+    "start open; toggle cordoned; grant pods open; grant services open; kubectl services 7 wipe; end services; toggle lost",
+    "start open; toggle cordoned; grant pods open; grant services open; toggle busy; kubectl services 7 wipe; end services",
     "start none deployment; scale 3; grant replicas",
     "start none deployment; helm replicas 3; grant replicas; scale 0; restart",
     "start none deployment; helm replicas 3; autoscale 5; grant replicas; restart",
