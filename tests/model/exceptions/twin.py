@@ -27,7 +27,7 @@ def owners(live):
                 found.setdefault(f"{path}.{name}", []).append(manager)
 
     for entry in live["metadata"].get("managedFields") or ():
-        if entry.get("subresource") != "status":
+        if entry.get("subresource") != "status" and entry["manager"] != "before-first-apply":  # it stands for no owner
             # A value from `scale` returns to an entry of the same manager for the object itself.
             visit(entry["fieldsV1"], live, "", f"{entry['operation']}/{entry['manager']}")
     return {path: sorted(managers) for path, managers in found.items()}
