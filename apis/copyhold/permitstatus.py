@@ -152,7 +152,7 @@ class Foreseen(_Wide):
     """The fields that the permit would override, each with its old and its new value. The old value is hidden unless the
     requester may get the object."""
     blocks: tuple[str, ...] = ()
-    """The Helm release or the other tools that fail while the permit protects the object."""
+    """The Helm release or the other tools that fail on this object while the permit is active."""
     message: str | None = None
     """Why the target cannot be applied, if it cannot."""
 

@@ -137,11 +137,7 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         record = replace(record, reason=Reason.KEPT_SINCE_UPGRADE, message=OLD_KEYS)
     if mine is not None and decision.left_out is Reason.OVERRIDDEN:
         return _overridden(replace(record, fields=yielding_fields(decision.item, live, mine)), decision.item)
-    if decision.left_out is not None:
-        return replace(
-            record, ok=decision.left_out is Reason.SUPERSEDED, reason=decision.left_out, message=_cut(decision.message)
-        )
-    return record
+    return replace(record, reason=decision.left_out, message=_cut(decision.message)) if decision.left_out else record
 
 
 def _overridden(record: Record, item: Item) -> Record:

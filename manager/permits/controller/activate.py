@@ -146,7 +146,8 @@ async def keep(ctx: ReconcileContext, state: ParentState, permits: Permits, writ
     problem, result = await _apply(ctx, state, permits, write)
     status, now = without_inventory(state.parent.status), ctx.clock.now()
     bad = [record for record in state.records.values() if not record.ok]
-    superseded = _describe_failures([record for record in state.records.values() if record.reason == Reason.SUPERSEDED])
+    given_up = (Reason.SUPERSEDED, Reason.CONTESTED)  # a contested target that is not ok only waits for its next repair
+    superseded = _describe_failures([record for record in state.records.values() if record.ok and record.reason in given_up])
     step = manager_steps.supersede(status, superseded) if superseded else None
     if problem is not None or bad:
         reason, message = (problem.reason, str(problem)) if problem is not None else (bad[0].reason, _describe_failures(bad))

@@ -1,4 +1,4 @@
-"""Says which deploying tools the protection of a permit would block. `managers` are those whose values the permit replaces."""
+"""Says which deploying tools a permit would block. `managers` are those whose values the permit replaces."""
 
 from collections.abc import Collection
 
@@ -8,7 +8,7 @@ from policy.plan.decision import Decision
 from policy.plan.ownership.precedence import locks
 from policy.ssa.entries import entries_of
 from policy.ssa.origin import PERMIT_MANAGER
-from policy.ssa.ownership import summarize
+from policy.ssa.ownership import entry_of, summarize
 from policy.ssa.writers import HELM
 
 _FLUX = "kustomize-controller"
@@ -36,11 +36,15 @@ def refusal(decision: Decision, after: Manifest, managers: Collection[str]) -> s
 
 
 def blocked_tools(decision: Decision, after: Manifest, managers: Collection[str]) -> list[str]:
-    """One text for each tool that fails because of the protection."""
+    """One text for each tool that fails because of the permit."""
     namespace, name = (text_at(after, "metadata", "annotations", f"meta.helm.sh/release-{key}") for key in ("namespace", "name"))
     release = f"Helm release {namespace}/{name}"
-    if name and decision.source.policy.protect and not set(HELM).isdisjoint(managers):
-        return [f"each upgrade and rollback of {release} will fail until the end"]
+    if name and not set(HELM).isdisjoint(managers):
+        fails = f"each upgrade and rollback of {release} will fail until the end"
+        if decision.source.policy.protect:
+            return [fails]
+        if entry_of(after, "helm") is not None:  # it uses server-side apply, as Helm 4 does
+            return [f"{fails}, unless it has --force-conflicts"]
     tools = [*_syncing(after, [entry.get("manager", "") for entry in entries_of(after)]), *([release] if name else [])]
     is_locked = any(hold.manager.startswith(PERMIT_MANAGER) and locks(hold, decision.key) for hold in summarize(after).holdings)
     return [f"{tool} will fail if it changes the object before the end" for tool in tools if is_locked]

@@ -19,7 +19,7 @@ NOT_TAKEN = (
 
 EDITED = (
     "the object was edited while it was left behind, so it stays unlocked: undo the edit, delete the object with its data, "
-    "or set policy.creation: Merge and policy.force: true to protect it with the added fields"
+    "or, if you have read the object and accept all that was added, set policy.creation: Merge and policy.force: true"
 )
 
 

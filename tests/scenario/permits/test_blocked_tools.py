@@ -1,4 +1,4 @@
-"""The preview of a protected exception says which deploying tool it blocks."""
+"""The preview of an exception says which deploying tool it blocks."""
 
 import pytest
 
@@ -40,7 +40,14 @@ def test_a_protected_exception_on_a_value_from_git_fails_and_the_remedies_work(p
     [
         pytest.param("helm", {"pods": "50"}, True, "each upgrade and rollback of Helm release shop/app will fail", id="replaced"),
         pytest.param("helm", {"secrets": "5"}, True, "Helm release shop/app will fail if it changes the object", id="added"),
-        pytest.param("helm", {"pods": "50"}, False, "", id="unprotected"),
+        pytest.param(
+            "helm",
+            {"pods": "50"},
+            False,
+            "each upgrade and rollback of Helm release shop/app will fail until the end, unless",
+            id="unprotected",
+        ),
+        pytest.param("helm", {"secrets": "5"}, False, "", id="added, and unprotected"),
         pytest.param("kustomize-controller", {"secrets": "5"}, True, "Flux will fail if it changes the object", id="flux"),
     ],
 )

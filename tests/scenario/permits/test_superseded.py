@@ -90,7 +90,8 @@ def test_the_earlier_value_is_replaced_again_until_the_target_is_contested(permi
     eventually(has_stopped)
     pass_time(manager, minutes=10)
     manager.idle()
-    assert (limits(permits), said(stage.read(permit))[0]) == ({"pods": "10"}, "Contested")
+    assert (limits(permits), said(stage.read(permit))[0]) == ({"pods": "10"}, "Superseded")
+    assert [each["status"]["reason"] for each in stage.read(permit)["status"]["processedItems"]] == ["Contested"]
     expire(permits, permit)
     assert limits(permits) == {"pods": "10"}
 

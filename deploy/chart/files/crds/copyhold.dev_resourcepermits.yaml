@@ -1038,7 +1038,7 @@ spec:
                       items:
                         type: string
                     blocks:
-                      description: The Helm release or the other tools that fail while the permit protects the object.
+                      description: The Helm release or the other tools that fail on this object while the permit is active.
                       type: array
                       items:
                         type: string
