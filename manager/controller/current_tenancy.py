@@ -45,6 +45,24 @@ async def current_tenancy(reader: ClusterReader, cache: Cache, names: Set[str] |
     return corrected.tenancy
 
 
+class TenancyBarrier:
+    """Lets the requests that wait at the same time share one `await_tenancy`, which lists all namespaces."""
+
+    def __init__(self) -> None:
+        self._turn = asyncio.Lock()
+        self._started = 0
+        self._passed = 0
+
+    async def wait(self, reader: ClusterReader, cache: Cache) -> None:
+        """Like `await_tenancy`. A list that began before this call may lack a change, and does not count."""
+        earlier = self._started
+        async with self._turn:
+            if self._passed <= earlier:
+                self._started += 1
+                await await_tenancy(reader, cache)
+                self._passed = self._started
+
+
 async def await_tenancy(reader: ClusterReader, cache: Cache) -> None:
     """Return when the cache has all changes from before this call. Raises Unavailable, and the problems of reading.
 

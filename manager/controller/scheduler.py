@@ -1,7 +1,7 @@
 """Gives a running reconcile access to the controller's cache, queue, watches and Leases."""
 
 from collections.abc import Callable, Iterable, Set
-from dataclasses import replace
+from dataclasses import field, replace
 from functools import partial
 
 from apis.kind import Parent
@@ -10,7 +10,7 @@ from apis.reasons import Reason
 from apis.values import value_class
 from manager.common.plan_memory import PlanMemory
 from manager.common.source_budget import SourceBudget
-from manager.controller.current_tenancy import await_tenancy, current_tenancy
+from manager.controller.current_tenancy import TenancyBarrier, current_tenancy
 from manager.controller.informers import Informers
 from manager.controller.inventories import Inventories
 from manager.controller.target_limit import TargetLimit
@@ -45,6 +45,7 @@ class ReplicaScheduler:
     limit: TargetLimit
     budget: SourceBudget
     memory: PlanMemory
+    barrier: TenancyBarrier = field(default_factory=TenancyBarrier)
 
     def plan_context(self, parent: Parent | None = None) -> PlanContext:
         def note(text: str) -> None:
@@ -69,7 +70,7 @@ class ReplicaScheduler:
             records_of=others.of,
             check_create=partial(check_creation, self.cluster),
             refresh=self._refresh,
-            await_tenancy=partial(await_tenancy, self.cluster, cache),
+            await_tenancy=partial(self.barrier.wait, self.cluster, cache),
             limit=self.limit.apply,
             keeps_roles=cache.has_prune_binding,
             deleted_roles=cache.deleted_roles,

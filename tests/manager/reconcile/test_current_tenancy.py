@@ -1,10 +1,12 @@
 """The consistent reads that correct the cached namespaces and Tenants before a removal."""
 
+import asyncio
+
 import pytest
 
 from apis.copyhold.tenant import KIND as TENANT
 from manager.controller.cache import Cache
-from manager.controller.current_tenancy import current_tenancy
+from manager.controller.current_tenancy import TenancyBarrier, current_tenancy
 from manager.controller.handlers import resource_of
 from manager.kube.resources import NAMESPACES
 from tests.support.policy.tenancy import space, tenant
@@ -64,3 +66,11 @@ async def test_a_deleted_namespace_leaves_the_tenancy(cluster, cache, names):
 async def test_a_new_status_of_a_tenant_changes_nothing(cluster, cache):
     cluster.put(TENANTS, cache.tenants["solar"] | {"status": {"size": 5}})
     assert await current_tenancy(cluster, cache, None, all_tenants=True) is cache.tenancy
+
+
+async def test_waiting_requests_share_a_list_that_begins_after_them(cluster, cache):
+    barrier = TenancyBarrier()
+    await asyncio.gather(*(barrier.wait(cluster, cache) for _ in range(10)))
+    assert cluster.reads.count(ALL_NAMESPACES) == 2  # the first request is alone
+    await barrier.wait(cluster, cache)
+    assert cluster.reads.count(ALL_NAMESPACES) == 3
