@@ -71,6 +71,7 @@ class Record:
     sharers: str = ""  # the units and items that share a role, a binding or a Secret (`policy.plan.producers.recorded`)
     scope: str = ""  # the `spec.scope` to which `unit` refers; only for a role, a binding or a Secret
     templated: bool = False  # a CRD that an instance may delete, because it is known not to come from a `crds/` folder
+    selected: bool = False  # its name comes from a source selector or an item, so a tenant may have chosen it
     exclusive: str = ""  # digests of the protected fields of an adopted object that were once the parent's alone
 
     @property

@@ -1215,6 +1215,10 @@ spec:
                       description: True for a Secret or ConfigMap with a condition. It counts as data, because it may have
                         generated values.
                       type: boolean
+                    selected:
+                      description: True if the name comes from a source selector or an item of `forEach`. Such a target is
+                        not shared.
+                      type: boolean
                     original:
                       description: 'True if the policy is `creation: TakeOver`, and there was no object to take over.'
                       type: boolean

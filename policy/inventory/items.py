@@ -59,6 +59,7 @@ def _item(record: Record, limit: int) -> Manifest:
         generated=record.generated,
         original=record.original,
         templated=record.templated,
+        selected=record.selected,
         note=record.note,
         people=record.people,
         payload=record.payload,
@@ -125,6 +126,7 @@ def _record_of(item: Manifest) -> Record:
         generated=text("generated", False),
         original=text("original", False),
         templated=text("templated", False),
+        selected=text("selected", False),
         note=intern(text("note", "")),
         people=intern(text("people", "")),
     )

@@ -149,6 +149,7 @@ def _flags(record: Record) -> int:
         | record.generated << 8
         | record.original << 9
         | record.templated << 10
+        | record.selected << 11
     )
 
 
@@ -182,6 +183,7 @@ def _record(strings: list[str], row: Row, group_id: str, basis: str, item: str) 
         generated=bool(flags & 256),
         original=bool(flags & 512),
         templated=bool(flags & 1024),
+        selected=bool(flags & 2048),
     )
 
 

@@ -133,6 +133,7 @@ def _merge_renderings(several: Sequence[Desired]) -> Desired:
             groups=tuple(dict.fromkeys(both.groups + other.groups)),
             nulls=tuple(dict.fromkeys(both.nulls + other.nulls)),
             write_options=write_options,
+            selected=both.selected or other.selected,
             lineage=both.lineage.joined(other.lineage),
         )
     if len({rendering.unit for rendering in several}) > 1:

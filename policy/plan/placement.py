@@ -61,6 +61,7 @@ class Place:
     item_digest: str = ""
     in_waves: bool = False  # the parent has `spec.rollout`
     instance: bool = False  # the parent is an instance of a Template
+    selected: bool = False  # `Record.selected`
 
 
 def check_document(manifest: Manifest, source: str) -> Ref:
@@ -169,6 +170,7 @@ def place(
         scope=_recorded_scope(ref, where),
         item_digest=where.item_digest and recorded_digest(where.item_digest, ref.key, digest, in_waves=where.in_waves),
         templated=where.instance and (ref.group, ref.kind) == CRD and not where.write_options.crd_file,
+        selected=where.selected,
         states_keep=_is_guarded(where) and is_stateless(ref.key),  # `release --delete` keeps the other kinds in any case
     )
 

@@ -26,7 +26,19 @@ from policy.ssa.payload import Desired
 OTHER_CLIENTS = "fields of other clients may be the cause: correct them in the live object, or correct the target"
 DELETED_NAMESPACE = "if the namespace has been deleted, the caller needs get on namespaces to see that"
 
-_RENDERING = ("unit", "tenant", "group_id", "item", "item_digest", "sharers", "scope", "basis", "generated", "templated")
+_RENDERING = (
+    "unit",
+    "tenant",
+    "group_id",
+    "item",
+    "item_digest",
+    "sharers",
+    "scope",
+    "basis",
+    "generated",
+    "templated",
+    "selected",
+)
 """The fields that a record takes from each rendering, even without an apply."""
 
 _RENDERED = attrgetter(*_RENDERING)
@@ -49,6 +61,7 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
         basis=desired.basis,
         generated=desired.generated,
         templated=desired.templated,
+        selected=desired.selected,
         policy=desired.policy.kept,
         original=desired.policy.creation is Creation.TAKE_OVER,  # the annotation TAKEN_FROM shows a later takeover
         account=account,
@@ -118,6 +131,7 @@ def applied_record(decision: Decision, owner: Owner, live: Live, now: datetime) 
         basis=desired.basis,
         generated=desired.generated,
         templated=desired.templated,
+        selected=desired.selected,
         policy=desired.policy.kept,
         account=owner.account,
         uid=live.uid,

@@ -6,7 +6,7 @@ from apis.intent import Deletion
 from apis.reasons import Reason
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.decision import Decision, Item, Owner, Verb
-from policy.plan.messages.remedies import EDITED, NOT_TAKEN, being_deleted, foreign, left_behind, of_tenant
+from policy.plan.messages.remedies import EDITED, NOT_SHARED, NOT_TAKEN, being_deleted, foreign, left_behind, of_tenant
 from policy.plan.ownership.precedence import evicts
 from policy.plan.ownership.provenance import deleted_parents, is_managed, restored_origin, was_created
 from policy.plan.writing.comparison import OLD_KEYS, compare, metadata_differs
@@ -89,6 +89,11 @@ def refuse_local(item: Item, owner: Owner) -> Decision:
 def refuse_edited(item: Item, _owner: Owner) -> Decision:
     """Report the edit instead of protecting it."""
     return _conflict(item, EDITED)
+
+
+def refuse_selected(item: Item, _owner: Owner) -> Decision:
+    """Report that the object cannot be shared. `creation: Merge` would let a tenant add fields to it."""
+    return _conflict(item, NOT_SHARED)
 
 
 def refuse_takeover(item: Item, _owner: Owner) -> Decision:

@@ -121,6 +121,7 @@ class Desired:
     sharers: str = ""  # `Record.sharers`
     scope: str = ""  # `Record.scope`
     templated: bool = False  # `Record.templated`
+    selected: bool = False  # `Record.selected`
 
     @property
     def part(self) -> str:

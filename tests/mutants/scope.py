@@ -82,6 +82,7 @@ SCOPE = {
     "policy.upgrade.takeovers": "*",
     "policy.plan.ownership.returning": "*",
     "policy.plan.ownership.relocking": "*",
+    "policy.plan.ownership.selected_names": "*",
     "policy.upgrade.parents": "stalled_at_upgrade",
     "policy.plan.writing.recreation": "*",
     "policy.plan.writing.rejections": "recreates",

@@ -49,7 +49,7 @@ CHANGE = {
 STORED = {
     **{name: name for name in ("resource", "unit", "tenant", "account", "uid", "payload", "fields", "seen", "message")},
     **{name: name for name in ("group_id", "basis", "note", "people", "baseline", "item", "item_digest", "sharers")},
-    **dict.fromkeys(("cluster_scoped", "created", "pending", "ok", "generated", "original", "templated"), True),
+    **dict.fromkeys(("cluster_scoped", "created", "pending", "ok", "generated", "original", "templated", "selected"), True),
     **dict.fromkeys(("last_apply", "gone"), TIME),
     "scope": "Tenant",
     "exclusive": "digests",

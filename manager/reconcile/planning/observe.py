@@ -14,7 +14,7 @@ from manager.common.pacing import gathered, paced
 from manager.kube.interfaces import Actor
 from manager.reconcile.planning.live import LiveReader, resource_of
 from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.succession import with_eviction
+from manager.reconcile.planning.succession import with_creators, with_eviction
 from manager.reconcile.planning.unresolved import is_known
 from manager.reconcile.rendering.desired import Rendering
 from manager.reconcile.rendering.sources import Inputs
@@ -199,7 +199,7 @@ async def _item(
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
     item = exception_hooks_of(parent).with_overrides(item, parent, plan_ctx.parent_of, request.now)
     item = await target_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now)
-    item = await with_eviction(plan_ctx, parent, item)
+    item = await with_creators(plan_ctx, parent, await with_eviction(plan_ctx, parent, item))
     if may_be_returning(item) and (orphans := orphans_of(parent)):
         return await _compared(live_reader, item, target, partial(with_return, orphans=orphans))
     if must_be_unedited(item):

@@ -8,6 +8,7 @@ from manager.reconcile.planning.plan_context import PlanContext
 from policy.plan.decide import Item
 from policy.plan.ownership.peers import Proof
 from policy.plan.ownership.precedence import may_be_evicted
+from policy.plan.ownership.selected_names import creators_to_check, with_creator
 from policy.ssa.ownership import Holding
 
 
@@ -40,4 +41,16 @@ async def with_eviction(plan_ctx: PlanContext, parent: Parent, item: Item) -> It
         other = plan_ctx.parent_of(hold.parent)
         if other is not None and not other.is_local and await plan_ctx.created_by(hold.parent, item.key):
             return item.with_proof(Proof.EVICTED, hold)
+    return item
+
+
+async def with_creators(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
+    """Note the parents that do not share the object. A user can forge managedFields, so their records must agree."""
+    for hold in creators_to_check(item, parent):
+        other = plan_ctx.parent_of(hold.parent)
+        if other is None or plan_ctx.records_of is None or other.kind.sharing_group != parent.kind.sharing_group:
+            continue
+        record = (await plan_ctx.records_of(other)).get(item.key)
+        if record is not None and (record.created or record.pending):
+            item = with_creator(item, parent, hold, other, record)
     return item

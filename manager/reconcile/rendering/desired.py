@@ -30,6 +30,7 @@ from policy.plan.for_each.whole_items import whole_items
 from policy.plan.groups import group_refs
 from policy.plan.messages.hints import template_finding, warning_finding
 from policy.plan.order import distinct
+from policy.plan.ownership.selected_names import is_selected
 from policy.plan.placement import KindInfo, Place, check_document, place
 from policy.plan.producers.doubt import Failures
 from policy.plan.producers.failed_items import FailedItems
@@ -203,6 +204,7 @@ def _with_places(
             item_digest=item_digest,
             in_waves=intent.rollout is not None,
             instance=group.instance is not None,
+            selected=is_selected(group, document.manifest, is_copy=document.lineage is not None),
         )
         yield document, where
 

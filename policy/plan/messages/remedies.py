@@ -17,6 +17,11 @@ NOT_TAKEN = (
     "set policy.creation: Merge to share the object"
 )
 
+NOT_SHARED = (
+    "another parent manages the object, and a target that a selector or an item names is never shared: "
+    "rename the target or its source, or remove that source or item from the selection"
+)
+
 EDITED = (
     "the object was edited while it was left behind, so it stays unlocked: undo the edit, delete the object with its data, "
     "or, if you have read the object and accept all that was added, set policy.creation: Merge and policy.force: true"

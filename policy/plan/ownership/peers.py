@@ -23,6 +23,10 @@ class Proof(Enum):
     """It no longer wants the object, and waits until this parent has taken it over."""
     EVICTED = auto()
     """It belongs to the platform, and has taken the object from this parent."""
+    EXCLUDES = auto()
+    """It has created the object, and a selector or an item names that object for one of the two parents."""
+    YIELDS = auto()
+    """It has created the object for a selector or an item, and this parent of the platform states the name."""
     RIVAL = auto()
     """It is a permit that has created the object, and does not share it with this permit."""
     SUCCESSOR = auto()

@@ -35,6 +35,10 @@ class Relation(Enum):
     """The parent that has created the object no longer wants it, and waits for this one."""
     OFFERED_BY_LOCAL = auto()
     """The same, if local parents offer the object to the platform."""
+    EXCLUDED = auto()
+    """Another parent has created the object, and `selected_names.py` forbids sharing it."""
+    OF_SELECTOR = auto()
+    """Another parent has created the object for a selector or an item, and must yield it to this parent of the platform."""
     OF_LOCAL = auto()
     """Only local parents manage the object, and this parent belongs to the platform."""
     OF_OTHER = auto()
@@ -50,6 +54,10 @@ def relation_of(item: Item, owner: Owner) -> Relation:
     live = item.live
     if live is None:
         return Relation.ABSENT
+    if item.peers and item.proving(Proof.EXCLUDES):
+        return Relation.EXCLUDED
+    if item.peers and item.proving(Proof.YIELDS):
+        return Relation.OF_SELECTOR
     if is_managed(item, owner) and not _has_left_to_platform(item):
         return Relation.EDITED if item.is_edited else _to_own_object(item, owner)
     if item.is_own_orphan or is_evicting(item, live, owner):

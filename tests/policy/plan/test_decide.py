@@ -791,6 +791,8 @@ EXAMPLES = {
     Relation.JOINABLE: item(None, live(hold(OTHER)), managed_by=(hold(OTHER),), proof=Proof.JOINABLE),
     Relation.OFFERED: item(None, live(hold(OTHER)), proof=Proof.JOINABLE, **OFFER),
     Relation.OFFERED_BY_LOCAL: item(None, live(TENANTS), proof=Proof.JOINABLE, offered_by=(TENANTS.manager,), **OF_TENANT),
+    Relation.EXCLUDED: item(None, live(hold(OTHER)), managed_by=(hold(OTHER),), proof=Proof.EXCLUDES),
+    Relation.OF_SELECTOR: item(None, live(hold(OTHER)), managed_by=(hold(OTHER),), proof=Proof.YIELDS),
     Relation.OF_LOCAL: item(None, live(TENANTS), **OF_TENANT),
     Relation.OF_OTHER: item(None, live(ADOPTER), managed_by=(ADOPTER,)),
     Relation.REPLICATED: item(None, replace(THEIRS, replications=("h",))),

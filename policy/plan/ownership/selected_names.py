@@ -1,0 +1,53 @@
+"""Keeps two parents from sharing a target whose name comes from a source selector or an item of `forEach`.
+
+A tenant who can write a source or an item chooses that name, and could otherwise add fields to the target of another parent.
+"""
+
+from dataclasses import replace
+
+from apis.intent import Creation, Group
+from apis.kind import Parent
+from apis.meta import Manifest
+from apis.record import Record
+from policy.plan.decision import Item
+from policy.plan.ownership.peers import Precedence, Proof
+from policy.ssa.fields import at
+from policy.ssa.ownership import Holding
+
+
+def is_selected(group: Group, manifest: Manifest, *, is_copy: bool) -> bool:
+    """Whether a selector or an item can decide the name of a document. A name that the group states itself is fixed."""
+    if group.for_each is None and not (is_copy and any(not (query.name or query.copy_name) for query in group.copies)):
+        return False
+    copies = (query.copy_name or query.name for query in group.copies)
+    stated = copies if is_copy else (at(target, ("metadata", "name")) for target in group.targets)
+    return at(manifest, ("metadata", "name")) not in stated
+
+
+def creators_to_check(item: Item, parent: Parent) -> list[Holding]:
+    """The other parents whose records decide whether the object may be shared.
+
+    `creation: Merge` asks for sharing. A takeover of the unit's own Namespace would delete it when it is no longer selected.
+    """
+    if item.desired is None or item.live is None or not item.peers or not parent.traits.has_groups:
+        return []
+    is_settled = item.live.held_by(parent.manager) is not None and not item.desired.selected
+    if is_settled or item.desired.own_unit or item.desired.policy.creation is Creation.MERGE:
+        return []
+    return [hold for hold in item.kept_by if hold.mark == "created"]
+
+
+def with_creator(item: Item, parent: Parent, hold: Holding, creator: Parent, record: Record) -> Item:
+    """The item, given the record of another parent that has created the object."""
+    assert item.desired is not None  # noqa: S101 - see `creators_to_check`
+    assert item.live is not None  # noqa: S101
+    if not item.desired.selected and not record.selected:
+        return item
+    if item.desired.selected or parent.is_local:
+        has_equal_claim = item.live.held_by(parent.manager) is not None and (record.selected or creator.is_local)
+        return item if has_equal_claim else item.with_proof(Proof.EXCLUDES, hold)
+    yielding = replace(hold, title=str(creator))
+    peers = (
+        replace(peer, holding=yielding, precedence=Precedence.LOWER) if peer.holding == hold else peer for peer in item.peers
+    )
+    return replace(item, peers=tuple(peers)).with_proof(Proof.YIELDS, hold)

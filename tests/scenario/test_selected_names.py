@@ -1,0 +1,73 @@
+"""A tenant who chooses the name of a source or an item adds nothing to the target of another parent."""
+
+import pytest
+
+from tests.support.api import ref
+from tests.support.ownership import holders, manager_of
+from tests.support.stage import group
+from tests.support.workloads import shows
+
+POLICIES = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy"}
+CLOSED = {"podSelector": {}, "policyTypes": ["Ingress"]}
+OPEN = CLOSED | {"ingress": [{}]}
+
+
+def policy(name, spec, namespace=None):
+    return ref(*POLICIES.values(), name, namespace) | {"spec": spec}
+
+
+class Teams:
+    """The platform copies the labelled policies of `shop` to `blog`, and has a default-deny there."""
+
+    def __init__(self, stage, way):
+        self.stage, self.shop, self.blog = stage, stage.namespace("shop"), stage.namespace("blog")
+        self.target = policy("default-deny", CLOSED, self.blog)
+        source = policy("default-deny", OPEN, self.shop)
+        source["metadata"]["labels"] = {"share": "all"}
+        self.source = stage.create(source)
+        query = POLICIES | {"namespace": self.shop, "selector": {"matchLabels": {"share": "all"}}}
+        groups = {
+            "selector": group(namespacedItems=[query]),
+            "item": group(policy("{{ item.metadata.name }}", OPEN), forEach=query),
+        }
+        self.groups = {"copies": groups[way], "baseline": group(policy("default-deny", CLOSED))}
+
+    def create(self, word):
+        placed = self.groups[word] | {"namespaceNames": {"include": [self.blog]}}
+        return self.stage.global_resource(word, placed, scope="AllNamespaces")
+
+
+@pytest.mark.e2e(but="selector-copies")
+@pytest.mark.essential(only="selector-copies")
+@pytest.mark.parametrize("first", ["copies", "baseline"])
+@pytest.mark.parametrize("way", ["selector", "item"])
+def test_the_parent_that_states_the_name_has_the_object_alone(stage, way, first):
+    manager = stage.manager(patience=0)
+    teams = Teams(stage, way)
+    parents = {first: teams.create(first)}
+    stage.ready(parents[first])
+    parents |= {word: teams.create(word) for word in teams.groups.keys() - {first}}
+    stage.ready(parents["baseline"])
+    shows(stage, parents["copies"], "Failed", "is never shared")
+    manager.restart()
+    manager.idle()
+    live = stage.read(teams.target)
+    assert (live["spec"], holders(live)) == (CLOSED, {manager_of(parents["baseline"])})
+
+    stage.api.merge_patch(teams.source, {"metadata": {"labels": None}}).expect(200)
+    stage.ready(parents["copies"])
+    assert stage.read(teams.target)["metadata"]["resourceVersion"] == live["metadata"]["resourceVersion"]
+
+
+@pytest.mark.e2e
+def test_of_two_selectors_the_first_keeps_the_object_until_it_is_deleted(stage):
+    stage.manager(patience=0)
+    teams = Teams(stage, "selector")
+    teams.groups["second"] = teams.groups["copies"]
+    stage.ready(first := teams.create("copies"))
+    shows(stage, second := teams.create("second"), "Failed", "is never shared")
+    uid = stage.read(teams.target)["metadata"]["uid"]
+    stage.delete(first)
+    stage.ready(second)
+    live = stage.read(teams.target)
+    assert (live["metadata"]["uid"], holders(live)) == (uid, {manager_of(second)})
