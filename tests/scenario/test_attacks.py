@@ -166,6 +166,7 @@ def test_object_with_a_forged_target_annotation_is_not_adopted(stage: Stage) -> 
         f"target.{GROUP}/f00d": "ConfigMap./x",
         f"service-account.{GROUP}/f00d": f"system:serviceaccount:{stage.home}:hers",
     }
+    trap["metadata"]["labels"] = {f"parent.{GROUP}/f00d": "adopted"}
     before = alice.create(trap).expect(201).body
     stage.manager()
     parent = once(stage, "adopts", group(here(stage, "x", a="1"), policy={"creation": "Merge"}))
@@ -174,9 +175,10 @@ def test_object_with_a_forged_target_annotation_is_not_adopted(stage: Stage) -> 
     assert item["reason"] == "Refused"
     assert f"remove the annotation target.{GROUP}/f00d" in item["message"]
     assert stage.read(trap) == before
-    alice.merge_patch(trap, {"metadata": {"annotations": None}}).expect(200)
+    alice.merge_patch(trap, {"metadata": {"labels": None}}).expect(200)
     stage.ready(parent, timeout=40)
     assert hold_of(stage.read(trap), parent) == "adopted"
+    assert "f00d" not in str(stage.read(trap))  # without the label, the parent removes the annotations itself
 
 
 def test_metadata_copied_to_another_object_neither_protects_nor_manages_it(stage: Stage) -> None:
