@@ -1,5 +1,6 @@
 """Chooses the ServiceAccount for a parent: the one it names, or the configured default. Guarded ServiceAccounts are refused."""
 
+import json
 from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 
@@ -18,13 +19,15 @@ class Accounts:
     """The administrator's ServiceAccount settings.
 
     `default` is for cluster-scoped parents. `allowed` may be used although they are in a guarded namespace. `families` has one
-    shared ServiceAccount for each API group whose objects cannot name one.
+    shared ServiceAccount for each API group whose objects cannot name one. `impersonation` describes the controller's
+    RBAC, as NAMESPACE/NAME, NAMESPACE/* and */NAME. It is empty if no limit is known.
     """
 
     default: Identity | None = None
     manager_namespace: str = "copyhold-system"
     allowed: frozenset[Identity] = field(default_factory=frozenset)
     families: Mapping[Family, Identity] = field(default_factory=dict)
+    impersonation: tuple[str, ...] = ()
 
     @property
     def guarded(self) -> frozenset[str]:
@@ -35,6 +38,15 @@ class Accounts:
     def nameable(self) -> tuple[str, ...]:
         """The ServiceAccounts that a spec may name even in a guarded namespace, as NAMESPACE/NAME. The default is one of them."""
         return tuple(sorted(f"{each.namespace}/{each.name}" for each in {*self.allowed, self.default} if each is not None))
+
+    def lists(self, account: Identity) -> bool:
+        """Whether the administrator has chosen this ServiceAccount, or its namespace."""
+        entries = (f"{account.namespace}/{account.name}", f"{account.namespace}/*")
+        return account in (self.default, *self.allowed, *self.families.values()) or any(map(self.impersonation.count, entries))
+
+    def may_impersonate(self, account: Identity) -> bool:
+        """Whether the known limit includes this ServiceAccount. A role of the administrator's own can allow others."""
+        return not self.impersonation or self.lists(account) or f"*/{account.name}" in self.impersonation
 
 
 def account(intent: Intent, namespace: str, accounts: Accounts) -> Identity:
@@ -111,6 +123,37 @@ def named_account(subject: Parent) -> Identity | None:
 def account_field(subject: Parent) -> str:
     """The field of the spec that names the ServiceAccount."""
     return "impersonation" if subject.kind.lower is None else "serviceAccount"
+
+
+def own_account(subject: Parent) -> Identity | None:
+    """Like `named_account`, and also for a namespaced parent or permit template."""
+    if subject.kind.group != GROUP or not subject.namespace:
+        return named_account(subject)
+    return Identity(subject.namespace, text_at(subject.object, "spec", account_field(subject), "name") or "default")
+
+
+def impersonation_denial(account: Identity, home: str, accounts: Accounts, field: str) -> str:
+    """The message for a ServiceAccount that the controller may not impersonate. `home` is "" for a cluster-scoped parent."""
+    entries = [entry.partition("/")[::2] for entry in accounts.impersonation]
+    if home:
+        names = {name for namespace, name in entries if namespace in ("*", home)} - {"*", account.name}
+        other = f"set {field}.name to {' or '.join(sorted(names))}" if names else ""
+    else:
+        is_usable = (ACCOUNTS_NAMESPACE, "*") in entries and account.namespace != ACCOUNTS_NAMESPACE
+        other = f"set {field}.namespace to {ACCOUNTS_NAMESPACE}" if is_usable else ""
+    named = f"{account.namespace}/{account.name}"
+    allow = f"ask an administrator to add {named} to the chart value impersonation.serviceAccounts"
+    if not accounts.impersonation:  # the roles may not be the chart's
+        allow = "grant it the verbs get and impersonate on that ServiceAccount (chart value `impersonation`)"
+    remedy = f"{other} and run `copyhold apply`, or {allow}" if other else allow
+    return f"the controller may not impersonate ServiceAccount {named}: {remedy}"
+
+
+def line_to_allow(account: Identity, accounts: Accounts) -> str:
+    """The line of the chart's values that also allows this ServiceAccount. It repeats the others, because Helm replaces lists."""
+    others = (each for each in accounts.impersonation if not each.endswith("/*"))
+    entries = [each for each in others if not each.startswith(f"{accounts.manager_namespace}/")]
+    return f"serviceAccounts: {json.dumps([*entries, f'{account.namespace}/{account.name}'])}"
 
 
 def exposure(subject: Parent, owners: Mapping[str, str]) -> str:

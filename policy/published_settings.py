@@ -30,6 +30,8 @@ def _valid_account(account: Identity) -> Identity:
 
 Account = Annotated[Identity, AfterValidator(_valid_account)]
 
+IMPERSONATION_ENTRY = r"^(\*/[a-z0-9][a-z0-9.-]*|[a-z0-9][a-z0-9-]*/(\*|[a-z0-9][a-z0-9.-]*))$"
+
 
 class PublishedSettings(Model):
     """The version and the settings of one controller. `kinds` are the CRD names of the parents that it reconciles.
@@ -54,11 +56,13 @@ class PublishedSettings(Model):
     platform: Preset = NO_PRESET
     permit_keep_for: str = ""
     leave_unconfirmed_data: bool = False
+    impersonation: tuple[Annotated[str, Field(pattern=IMPERSONATION_ENTRY)], ...] = ()
 
 
 AFFECTED_KINDS: Mapping[str, Sequence[Kind]] = {
     "default_account": (GLOBAL,),
     "allowed_accounts": (GLOBAL, LOCAL),
+    "impersonation": (GLOBAL, LOCAL, PERMIT),
     "template_account": parents(frozenset({Family.V1, Family.LEGACY})),
     "template_v2_account": parents(frozenset({Family.V2})),
     "tenants": (GLOBAL, LOCAL, *parents(EVERY)),

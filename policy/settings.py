@@ -57,6 +57,11 @@ class ControllerSettings:
         return tuple(sorted(self.accounts.allowed, key=str))
 
     @property
+    def impersonation(self) -> tuple[str, ...]:
+        """The ServiceAccounts that the controller may impersonate, besides those of other flags. Empty if no limit is known."""
+        return self.accounts.impersonation
+
+    @property
     def template_account(self) -> Identity | None:
         """The ServiceAccount of v1 and legacy instances."""
         return self.accounts.families.get(Family.V1) or self.accounts.families.get(Family.LEGACY)
@@ -75,6 +80,7 @@ class ControllerSettings:
             given.get("namespace", self.namespace),
             frozenset(given.get("allowed_accounts", self.accounts.allowed)),
             {**self.accounts.families, **by_family(given.get("template_account"), given.get("template_v2_account"))},
+            tuple(given.get("impersonation", self.impersonation)),
         )
         return replace(self, accounts=accounts, explicit=self.explicit.union(given), **plain)
 
@@ -89,7 +95,9 @@ class ControllerSettings:
         return replace(self, accounts=merged).with_defaults(tenants=tenants)
 
 
-_ACCOUNT_FLAGS = frozenset({"namespace", "default_account", "allowed_accounts", "template_account", "template_v2_account"})
+_ACCOUNT_FLAGS = frozenset(
+    {"namespace", "default_account", "allowed_accounts", "template_account", "template_v2_account", "impersonation"}
+)
 
 FLAGS = _ACCOUNT_FLAGS | {each.name for each in fields(ControllerSettings)} - {"accounts", "explicit"}
 """The names that `with_flags` accepts."""

@@ -73,6 +73,15 @@ def _seconds(context: click.Context, param: click.Parameter, text: str) -> float
         raise click.BadParameter(f"{text!r} is not a duration such as 35s, 500ms or 2m", context, param) from error
 
 
+def _impersonation(_context: click.Context, _param: click.Parameter, entries: tuple[str, ...]) -> tuple[str, ...]:
+    from policy.published_settings import IMPERSONATION_ENTRY
+
+    for entry in entries:
+        if not re.fullmatch(IMPERSONATION_ENTRY, entry):
+            raise click.BadParameter(f"{entry!r} is not NAMESPACE/NAME, NAMESPACE/* or */NAME")
+    return entries
+
+
 def _retention(context: click.Context, param: click.Parameter, text: str) -> str:
     """Accept a value of `keepFor`, or an empty string for none."""
     from apis.copyhold.duration import validate_extended
@@ -119,6 +128,15 @@ def _address() -> str:
 @template_steps_option
 @default_account_option
 @allowed_accounts_option
+@click.option(
+    "--may-impersonate",
+    "impersonation",
+    multiple=True,
+    callback=_impersonation,
+    metavar="NAMESPACE/NAME",
+    help="A ServiceAccount that RBAC lets the controller impersonate, besides those of other flags. One part can be *."
+    " The flag grants nothing: commands and messages use it. Can be repeated. Default: no limit is known.",
+)
 @namespace_option
 @confirm_data_option
 @leave_data_option

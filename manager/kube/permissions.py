@@ -30,3 +30,8 @@ async def review_status(cluster: Cluster, spec: Manifest) -> Manifest:
     """The status of a SubjectAccessReview with this spec. Raises a Problem if the request fails."""
     review = await cluster.create(REVIEWS, "", {"apiVersion": REVIEWS.api_version, "kind": REVIEWS.kind, "spec": spec})
     return review.get("status") or {}
+
+
+def impersonating(account: Identity) -> Manifest:
+    """The `resourceAttributes` of the permission to impersonate a ServiceAccount."""
+    return {"verb": "impersonate", "resource": "serviceaccounts", "namespace": account.namespace, "name": account.name}

@@ -7,6 +7,7 @@ a tenant could create a namespace with that name.
 from collections.abc import Mapping
 from typing import Any
 
+from apis.intent import Identity
 from apis.meta import RBAC, Manifest
 from apis.problems import Forbidden, Gone, Invalid
 from manager.kube.interfaces import ClusterReader
@@ -34,9 +35,14 @@ async def read_binding(reader: ClusterReader) -> Manifest:
 
 def controller_namespace(binding: Manifest) -> str:
     """The namespace of the binding's first ServiceAccount. Raises Gone."""
+    return controller_account(binding).namespace
+
+
+def controller_account(binding: Manifest) -> Identity:
+    """The binding's first ServiceAccount. Raises Gone."""
     for subject in binding.get("subjects") or ():
         if subject["kind"] == "ServiceAccount":
-            return str(subject["namespace"])
+            return Identity(subject["namespace"], subject["name"])
     raise Gone(f"ClusterRoleBinding {NAME} has no ServiceAccount in its subjects")
 
 

@@ -579,3 +579,15 @@ def test_a_namespace_that_looks_like_another_type_stays_a_string(helm: Helm, nam
     assert {each["metadata"].get("namespace", name) for each in rendered} == {name}
     assert named(rendered, "ClusterRoleBinding", "copyhold-distributor")["subjects"][0]["namespace"] == name
     assert f"--default-service-account={name}/distributor" in args(rendered)
+
+
+@pytest.mark.e2e
+def test_the_controller_knows_its_limit_of_impersonation(helm: Helm) -> None:
+    def entries(values: Manifest) -> list[str]:
+        flags = (each.partition("=") for each in args(helm.rendered(values, namespace="tools")))
+        return [value for name, _, value in flags if name == "--may-impersonate"]
+
+    limit = {"impersonation": {"namespaces": ["platform"], "serviceAccounts": ["*/runner"]}}
+    assert entries(limit) == ["tools/copyhold", "platform/*", "*/runner"]
+    assert entries({"impersonation": {"limited": True}}) == ["tools/copyhold"]
+    assert entries({}) == entries(limit | {"rbac": {"create": False}}) == []

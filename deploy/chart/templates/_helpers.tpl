@@ -138,6 +138,15 @@ The arguments of the controller, as a JSON list.
 {{- with include "copyhold.defaultServiceAccount" . -}}
 {{- $args = append $args (printf "--default-service-account=%s" .) -}}
 {{- end -}}
+{{- if and (include "copyhold.limited" .) (include "copyhold.rbac" .) -}}
+{{- $args = append $args (printf "--may-impersonate=%s/%s" .Release.Namespace (include "copyhold.serviceAccountName" .)) -}}
+{{- range .Values.impersonation.namespaces -}}
+{{- $args = append $args (printf "--may-impersonate=%s/*" .) -}}
+{{- end -}}
+{{- range .Values.impersonation.serviceAccounts -}}
+{{- $args = append $args (printf "--may-impersonate=%s" .) -}}
+{{- end -}}
+{{- end -}}
 {{- range .Values.allowServiceAccounts -}}
 {{- $args = append $args (printf "--allow-service-account=%s" .) -}}
 {{- end -}}

@@ -79,7 +79,7 @@ def change_options(command: Callable[..., None]) -> Callable[..., None]:
             "--force",
             is_flag=True,
             help="Also change objects that Flux, Argo CD or Helm manages, remove the keys of a Secret from `kubectl create`, "
-            "and accept a ServiceAccount that a team can use.",
+            "and accept a ServiceAccount that a team can use or that the chart does not list.",
         ),
         timeout_option(300, "How long to wait for the controller."),
     )

@@ -4,25 +4,52 @@ from collections.abc import Sequence
 
 from apis.copyhold import globalresourcepermittemplate, globaltenantresource, resourcepermit
 from apis.copyhold.permitstatus import Phase
+from apis.intent import Identity
 from apis.kind import Parent
 from apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, Manifest, text_at
-from apis.problems import Blocked, Forbidden
+from apis.problems import Blocked, Forbidden, Gone
 from apis.reasons import Reason
 from manager.client.apply.session import Session
 from manager.client.apply.writes import Write
 from manager.client.inspect.gathering import gather, objects_of
 from manager.client.inspect.planner import Planner
 from manager.dryrun.user_reads import Unreadable
-from manager.kube.permissions import review_status
+from manager.kube.permissions import impersonating, is_allowed_for, review_status
+from manager.kube.published_settings import controller_account, read_binding
 from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
-from policy.account import account_field, named_account
+from policy.account import account_field, impersonation_denial, line_to_allow, named_account, own_account
 from policy.accounts_namespace import namespace_manifest, refusal
+from policy.kube.conditions import ready_of
 from policy.plan.messages.failures import some
 
 _WRITES_PARENTS = [
     {"verb": "patch", "group": GROUP, "resource": kind.plural}
     for kind in (globaltenantresource.KIND, globalresourcepermittemplate.KIND)
 ]
+
+
+async def check_impersonation(session: Session, parents: Sequence[Parent]) -> None:
+    """Raise Blocked for a ServiceAccount that the controller may not impersonate, according to its published settings."""
+    accounts = session.planner.accounts
+    for parent in parents:
+        account = own_account(parent)
+        if account is None or accounts.may_impersonate(account) or await _is_allowed_by_hand(session, parent, account):
+            continue
+        denial = impersonation_denial(account, parent.namespace, accounts, f"spec.{account_field(parent)}")
+        problem = Blocked(Reason.IMPERSONATION_FAILED, f"{parent}: {denial}")
+        problem.add_note(f"the line below `impersonation:` in the chart's values is then: {line_to_allow(account, accounts)}")
+        problem.add_note("nothing was written: if another role lets the controller impersonate it, add --force")
+        raise problem
+
+
+async def _is_allowed_by_hand(session: Session, parent: Parent, account: Identity) -> bool:
+    """Whether a role outside the chart allows the impersonation. A tenant can see that only from a Ready parent."""
+    try:
+        controller = controller_account(await read_binding(session.cluster))
+        return await is_allowed_for(session.cluster, controller, impersonating(account))
+    except (Forbidden, Gone):
+        live = await session.read(parent)
+        return live is not None and own_account(live) == account and ready_of(live.status).get("status") == "True"
 
 
 async def check_new_accounts(session: Session, planner: Planner, parents: Sequence[Parent]) -> None:

@@ -11,7 +11,7 @@ from apis.meta import ACCOUNTS_NAMESPACE, RBAC, Key, Manifest, Ref
 from apis.problems import Blocked, Forbidden, Gone, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
-from manager.client.apply.accounts import check_new_accounts, check_runners, check_users, namespace_writes
+from manager.client.apply.accounts import check_impersonation, check_new_accounts, check_runners, check_users, namespace_writes
 from manager.client.apply.checks import check_grants, check_role_tools, check_tools, check_writes, definition_of, may_write
 from manager.client.apply.ordering import await_controller, check_order
 from manager.client.apply.outdated import before_writing, check_forecast
@@ -151,6 +151,7 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     if not force and not asks:
         _check_created_keys(planned)
     if not force:
+        await check_impersonation(session, parents)
         await check_new_accounts(session, planner, parents)
     with offering_skip():
         roles = RoleChange() if scope is None else await _role_change(session, planner, parents, scope)

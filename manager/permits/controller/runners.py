@@ -18,7 +18,7 @@ from manager.kube.interfaces import Cluster, Event
 from manager.kube.permissions import is_allowed
 from manager.kube.resources import SERVICE_ACCOUNTS
 from manager.permits.validation.template import KINDS
-from policy.account import Accounts, resolve_account
+from policy.account import Accounts, impersonation_denial, resolve_account
 from policy.indexes import Index
 from policy.plan.messages.denials import see_rbac
 
@@ -100,6 +100,9 @@ class Runners:
     async def _find_problem(self, template: Manifest, runner: Identity) -> Blocked | None:
         title, other = f"ServiceAccount {runner.namespace}/{runner.name}", f"or name another in {FIELD}"
         remedy = f"grant it the verbs get and impersonate on that ServiceAccount (chart value `impersonation`), {other}"
+        denial = Forbidden(impersonation_denial(runner, template["metadata"].get("namespace", ""), self._accounts, FIELD))
+        if not self._accounts.may_impersonate(runner) and not await self._may_impersonate(runner):
+            return denial  # creating the ServiceAccount would not help
         try:
             if await self._cluster.get(SERVICE_ACCOUNTS, runner.namespace, runner.name, metadata=True) is None:
                 command = see_rbac(KINDS[template["kind"]].argument(template))
@@ -107,7 +110,7 @@ class Runners:
         except Forbidden:
             return Forbidden(f"the controller may not read {title}: {remedy}")
         if not await self._may_impersonate(runner):
-            return Forbidden(f"the controller may not impersonate {title}: {remedy}")
+            return denial
         return None
 
     async def _may_impersonate(self, runner: Identity) -> bool:

@@ -18,7 +18,7 @@ def test_the_flags_are_in_the_second_section_of_the_help(command: str) -> None:
 
 def test_a_flag_of_plan_can_override_each_setting() -> None:
     options = {each.name: each for each in main.commands["plan"].params}
-    for name in {*AFFECTED_KINDS, "namespace", "families"} - {"permit_keep_for"}:  # no plan depends on the retention
+    for name in {*AFFECTED_KINDS, "namespace", "families"} - {"permit_keep_for", "impersonation"}:  # no plan depends on these
         assert options[name].type.name != "boolean" or options[name].secondary_opts
 
 

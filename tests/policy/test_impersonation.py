@@ -1,0 +1,49 @@
+"""The limit of impersonation that the controller publishes, and the messages about it."""
+
+from dataclasses import replace
+
+import pytest
+
+from apis.intent import Identity
+from policy.account import Accounts, impersonation_denial, line_to_allow
+
+LIMITED = Accounts(
+    Identity("copyhold-system", "distributor"),
+    impersonation=("copyhold-system/copyhold", "copyhold-accounts/*", "*/copyhold-runner", "shop/deployer"),
+)
+
+
+@pytest.mark.parametrize(
+    ("named", "is_allowed"),
+    [
+        ("copyhold-accounts/any", True),
+        ("copyhold-system/distributor", True),
+        ("blog/copyhold-runner", True),
+        ("shop/deployer", True),
+        ("blog/deployer", False),
+        ("shop/default", False),
+    ],
+)
+def test_only_a_known_limit_excludes_a_service_account(named: str, is_allowed: bool) -> None:
+    account = Identity(*named.split("/"))
+    assert LIMITED.may_impersonate(account) == is_allowed
+    assert replace(LIMITED, impersonation=()).may_impersonate(account)
+
+
+@pytest.mark.parametrize(
+    ("home", "accounts", "remedy"),
+    [
+        ("shop", LIMITED, "set spec.serviceAccount.name to copyhold-runner or deployer and"),
+        ("blog", LIMITED, "set spec.serviceAccount.name to copyhold-runner and"),
+        ("", LIMITED, "set spec.serviceAccount.namespace to copyhold-accounts and"),
+        ("shop", Accounts(impersonation=("blog/*",)), "ask an administrator to add shop/app to"),
+        ("shop", Accounts(), "grant it the verbs get and impersonate"),
+    ],
+)
+def test_a_denial_names_the_service_accounts_that_work(home: str, accounts: Accounts, remedy: str) -> None:
+    assert f": {remedy} " in impersonation_denial(Identity(home or "shop", "app"), home, accounts, "spec.serviceAccount")
+
+
+def test_the_line_to_add_repeats_the_present_entries() -> None:
+    line = line_to_allow(Identity("blog", "app"), LIMITED)
+    assert line == 'serviceAccounts: ["*/copyhold-runner", "shop/deployer", "blog/app"]'

@@ -1,0 +1,41 @@
+"""The commands know which ServiceAccounts the controller may impersonate."""
+
+import pytest
+
+from apis.intent import Identity
+from manager.app.publisher import settings_of
+from manager.cli import controller_settings
+from manager.client.apply import accounts
+from policy.settings import DEFAULTS
+from tests.scenario.apply.user import generated, parent_of
+from tests.support.stage import config_map
+
+pytestmark = pytest.mark.e2e
+
+
+@pytest.fixture
+def publish(monkeypatch):
+    def limit(*entries):
+        async def found(_cluster):
+            return DEFAULTS.namespace, [settings_of(DEFAULTS.with_flags(impersonation=entries))]
+
+        monkeypatch.setattr(controller_settings, "find_controllers", found)
+
+    return limit
+
+
+def test_apply_refuses_an_unlisted_service_account_before_its_first_write(stage, admin, publish, monkeypatch):
+    shop = stage.namespace("shop")
+    stage.manager()
+    parent = parent_of(stage, shop, config_map("a"), serviceAccount={"name": stage.name("app"), "namespace": shop})
+    publish("copyhold-accounts/*", "*/copyhold-runner")
+    with monkeypatch.context() as patch:
+        patch.setattr(accounts, "controller_account", lambda _binding: Identity(shop, "without-roles"))
+        output = admin.run("apply --yes", parent, code=1)
+        assert f'serviceAccounts: ["*/copyhold-runner", "{shop}/{stage.name("app")}"]' in output
+        assert "set spec.serviceAccount.namespace to copyhold-accounts" in output
+        assert generated(stage) == []
+        stage.api.get(parent).expect(404)
+        admin.run("apply --dry-run --force", parent)
+        admin.run("apply --yes", parent_of(stage, shop, config_map("a"), serviceAccount={"name": stage.name("app")}))
+    admin.run("apply --yes", parent)  # the installed controller has a role that the list does not describe
