@@ -76,7 +76,7 @@ class Reason(StrEnum):
     TEMPLATE_RESOLUTION_FAILED = "TemplateResolutionFailed"
     TEMPLATE_CONTEXT_FAILED = "TemplateContextFailed"
     TEMPLATE_RENDERING_FAILED = "TemplateRenderingFailed"
-    IMPERSONATION_FAILED = "ImpersonationFailed"  # there is no ServiceAccount to impersonate
+    IMPERSONATION_FAILED = "ImpersonationFailed"  # the ServiceAccount is missing, or the controller may not impersonate it
     SECRET_IN_PLAIN_TARGET = "SecretInPlainTarget"  # noqa: S105 - the name of a rule
     SNAPSHOT_TOO_LARGE = "SnapshotTooLarge"
     DRY_RUN_FAILED = "ResourceDryRunFailed"

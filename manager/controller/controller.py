@@ -34,6 +34,7 @@ from manager.kube.interfaces import Cluster
 from manager.reconcile.applying.apply import patch_finalizer, retry_delay
 from manager.reconcile.context import Clock, Observer, ReconcileContext, Reconciler, Result
 from manager.reconcile.hooks import Prune
+from manager.reconcile.impersonation import Impersonation
 from manager.reconcile.planning.index import TargetIndex
 from manager.reconcile.planning.live import resource_of
 from manager.reconcile.planning.plan_context import InstanceSource
@@ -150,7 +151,7 @@ class Controller:
             SourceBudget(source_bytes(settings.memory_limit)),
             PlanMemory(source_bytes(settings.memory_limit)),
         )
-        self.ctx = ReconcileContext(cluster, Clock(now), self.scheduler, observer, settings)
+        self.ctx = ReconcileContext(cluster, Clock(now), self.scheduler, observer, settings, Impersonation(cluster))
 
         self._tasks: list[asyncio.Task[None]] = []
         self._progress = Progress()

@@ -2,6 +2,8 @@
 
 from apis.intent import Identity
 from apis.meta import Manifest
+from apis.problems import Forbidden
+from manager.common.logs import logger
 from manager.kube.interfaces import Cluster, Resource
 from policy.account import groups_of
 
@@ -35,3 +37,12 @@ async def review_status(cluster: Cluster, spec: Manifest) -> Manifest:
 def impersonating(account: Identity) -> Manifest:
     """The `resourceAttributes` of the permission to impersonate a ServiceAccount."""
     return {"verb": "impersonate", "resource": "serviceaccounts", "namespace": account.namespace, "name": account.name}
+
+
+async def may_impersonate(cluster: Cluster, account: Identity) -> bool:
+    """Whether the client's own user may impersonate a ServiceAccount. Raises Unavailable."""
+    try:
+        return await is_allowed(cluster, impersonating(account))
+    except Forbidden as problem:  # a cluster may refuse access reviews; the first impersonated request then reports a denial
+        logger().info("the controller's permissions could not be checked", message=str(problem))
+        return True

@@ -13,6 +13,7 @@ from apis.values import value_class
 from manager.common.turns import Usage
 from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.actions.outcome import Outcome
+from manager.reconcile.impersonation import Impersonation
 from manager.reconcile.planning.plan_context import Dependencies, PlanContext
 from manager.reconcile.planning.planner import Proposal
 from manager.reconcile.rendering.sources import Source
@@ -120,6 +121,7 @@ class ReconcileContext:
     scheduler: Scheduler
     observer: Observer = field(default_factory=Observer)
     settings: ControllerSettings = field(default_factory=lambda: ControllerSettings(patience=0.0))  # a single call cannot wait
+    impersonation: Impersonation | None = None  # only a controller checks it
 
     def without_delay(self) -> "ReconcileContext":
         """This context for removals that do not wait for another parent to adopt the target."""

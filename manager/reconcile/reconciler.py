@@ -2,9 +2,9 @@
 
 from functools import partial
 
-from apis.intent import Intent
+from apis.intent import Family, Intent
 from apis.kind import Parent
-from apis.problems import Problem, Stale
+from apis.problems import Blocked, Problem, Stale
 from apis.reasons import Reason
 from manager.reconcile.applying.apply import retry
 from manager.reconcile.applying.health import poll_delay
@@ -24,6 +24,7 @@ from manager.reconcile.rollouts.waves import Waves
 from manager.reconcile.selection import requested_units
 from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.steps import Steps
+from policy.account import Accounts, account, impersonation_denial
 from policy.agenda.interruption import is_deleted
 from policy.agenda.results import Failed, ParentBlocked, Units
 from policy.agenda.state import Extent
@@ -32,6 +33,8 @@ from policy.kube.contents import is_binding
 from policy.removal.budget import Pruned, interrupted_removals
 from policy.removal.confirmations import confirmed_records
 from policy.removal.evidence import NO_APPLIES
+
+_STILL_REVOKES = (Reason.DEPENDENCY_NOT_READY, Reason.DEPENDENCY_CYCLE, Reason.IMPERSONATION_FAILED)
 
 
 class ResourceReconciler:
@@ -92,8 +95,9 @@ async def _run_steps(
         await save_status(ctx, state, hooks, working=True)
         interruption.see(state.inventory.after(state.parent))  # the response can be ahead of the watch
 
+    denial = await _impersonation_problem(ctx, state) if units is None or not state.is_covered else None
     try:
-        intent = await _prepare(ctx, state, hooks)
+        intent = await _prepare(ctx, state, hooks, denial)
     except Problem as problem:
         return await _report_blocked(ctx, state, hooks, problem, interruption)
 
@@ -165,13 +169,33 @@ async def _give_way(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> 
     return Result({WHOLE: 0.0})
 
 
-async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> Intent:
+async def _impersonation_problem(ctx: ReconcileContext, state: ParentState) -> Problem | None:
+    """The problem of a parent whose ServiceAccount the controller may not impersonate. Raises Unavailable."""
+    if ctx.impersonation is None:
+        return None
+    parent = state.parent
+    accounts = ctx.scheduler.plan_context(parent).accounts
+    try:
+        identity = account(parent.intent(), parent.namespace, accounts)
+    except Problem:  # `_prepare` reports it
+        return None
+    fresh = bool(state.request.running) or state.ready[0] == "False"
+    if await ctx.impersonation.is_allowed(identity, ctx.clock.monotonic(), fresh=fresh):
+        return None
+    choices = accounts if parent.kind.family is Family.NATIVE else Accounts()  # an instance cannot name a ServiceAccount
+    message = impersonation_denial(identity, parent.namespace, choices, "spec.serviceAccount")
+    return Blocked(Reason.IMPERSONATION_FAILED, message)
+
+
+async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks, denial: Problem | None) -> Intent:
     parent = state.parent
     plan_ctx = ctx.scheduler.plan_context(parent)
     intent = parent.intent()
     if state.last_plan.checked != parent.generation:  # once for each generation, even if a later check fails
         await check_templates(plan_ctx, parent, intent)
         state.note_checked()
+    if denial is not None:
+        raise denial
     check_parent(plan_ctx, parent, intent, ctx.scheduler.dependencies)
     await hooks.adopt(ctx, state)
     return intent
@@ -182,9 +206,10 @@ async def _report_blocked(
 ) -> Result:
     """Report a problem that blocks the whole parent.
 
-    Targets in namespaces that have left the scope are still pruned. A dependency does not delay withdrawn access either.
+    Targets in namespaces that have left the scope are still pruned. Neither a dependency nor a denied impersonation delays
+    withdrawn access, which the controller may be able to revoke itself.
     """
-    outlook = await look_ahead(ctx, state, can_render=problem.reason in (Reason.DEPENDENCY_NOT_READY, Reason.DEPENDENCY_CYCLE))
+    outlook = await look_ahead(ctx, state, can_render=problem.reason in _STILL_REVOKES)
     request = PlanRequest(ctx.clock.now(), recent=state.pruned)
     plan_ctx = ctx.scheduler.plan_context(state.parent)
     proposal = await propose_outside(plan_ctx, state.parent, state.records, request, outlook.removals)

@@ -54,7 +54,7 @@ def test_a_parent_outside_the_limit_reports_it_until_its_service_account_is_list
     target = ref("v1", "Secret", "token")
     spec = {"serviceAccount": {"name": "other"}, "resources": [{"targets": [target]}]}
     parent = api.create(ref(VERSION, "TenantResource", "outside", HOME) | {"spec": spec}).expect(201).body
-    eventually(lambda: reports(api, parent, "False", REFUSED.format("other")))
+    eventually(lambda: reports(api, parent, "False", "set spec.serviceAccount.name to runner"))
 
     cluster.helm("upgrade", str(chart), "--reuse-values", f"--set=impersonation.namespaces={{{HOME}}}")
 

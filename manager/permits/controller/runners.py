@@ -8,21 +8,17 @@ from dataclasses import dataclass, field
 from math import inf
 from time import monotonic
 
-import structlog
-
 from apis.intent import Identity
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden
 from apis.reasons import Reason
 from manager.kube.interfaces import Cluster, Event
-from manager.kube.permissions import is_allowed
+from manager.kube.permissions import may_impersonate
 from manager.kube.resources import SERVICE_ACCOUNTS
 from manager.permits.validation.template import KINDS
 from policy.account import Accounts, impersonation_denial, resolve_account
 from policy.indexes import Index
 from policy.plan.messages.denials import see_rbac
-
-log = structlog.get_logger("copyhold")
 
 FIELD = "spec.impersonation"
 
@@ -75,7 +71,7 @@ class Runners:
         check = self._checks.get(uid)
         if check is None or check.problem or monotonic() - check.created < older_than:
             return
-        if not await self._may_impersonate(check.runner):
+        if not await may_impersonate(self._cluster, check.runner):
             self._check_again(uid)
 
     def forget(self, uid: str) -> None:
@@ -101,7 +97,7 @@ class Runners:
         title, other = f"ServiceAccount {runner.namespace}/{runner.name}", f"or name another in {FIELD}"
         remedy = f"grant it the verbs get and impersonate on that ServiceAccount (chart value `impersonation`), {other}"
         denial = Forbidden(impersonation_denial(runner, template["metadata"].get("namespace", ""), self._accounts, FIELD))
-        if not self._accounts.may_impersonate(runner) and not await self._may_impersonate(runner):
+        if not self._accounts.may_impersonate(runner) and not await may_impersonate(self._cluster, runner):
             return denial  # creating the ServiceAccount would not help
         try:
             if await self._cluster.get(SERVICE_ACCOUNTS, runner.namespace, runner.name, metadata=True) is None:
@@ -109,14 +105,6 @@ class Runners:
                 return Blocked(Reason.ACCOUNT_MISSING, f"{title} does not exist: create it, {other}{command}")
         except Forbidden:
             return Forbidden(f"the controller may not read {title}: {remedy}")
-        if not await self._may_impersonate(runner):
+        if not await may_impersonate(self._cluster, runner):
             return denial
         return None
-
-    async def _may_impersonate(self, runner: Identity) -> bool:
-        attributes = {"verb": "impersonate", "resource": "serviceaccounts", "namespace": runner.namespace, "name": runner.name}
-        try:
-            return await is_allowed(self._cluster, attributes)
-        except Forbidden as problem:  # a cluster may refuse access reviews; the dry run of a permit then reports a denial
-            log.info("the controller's permissions could not be checked", message=str(problem))
-            return True

@@ -7,7 +7,7 @@ from dataclasses import replace
 import orjson
 
 from apis.meta import Key, Manifest
-from apis.problems import Forbidden, Problem, Stale
+from apis.problems import Forbidden, ImpersonationDenied, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.common.logs import logger
@@ -115,7 +115,9 @@ async def _remove_people(
         except Problem as problem:
             # The API server's message may quote a value that the manifest has from a Secret.
             remedy = "check the admission rules for bindings, and the condition Ready"
-            if problem.reason == Reason.FORBIDDEN:
+            if isinstance(problem, ImpersonationDenied):
+                remedy = "the controller may not impersonate the ServiceAccount: follow the remedy in the condition Ready"
+            elif problem.reason == Reason.FORBIDDEN:
                 remedy = "grant the ServiceAccount patch on the binding, and bind on its role"
             message = f"the binding cannot be changed ({problem.reason}): {remedy}"
             failed[decision.key] = Revocation(people, problem.reason, message)
@@ -147,7 +149,10 @@ async def _apply_without(
         removable = removable_by_controller(found, record, people, owner)
         if problem.reason != Reason.FORBIDDEN or not removable:
             raise
-        await _write_without(ctx, state, replace(owner, itself=True), decision, found, removable)
+        try:
+            await _write_without(ctx, state, replace(owner, itself=True), decision, found, removable)
+        except Forbidden as own:  # the remedy concerns the ServiceAccount, and not the controller's own permissions
+            raise (problem if isinstance(problem, ImpersonationDenied) else own) from None
         yield removable
         if removable != people:
             raise
