@@ -153,7 +153,7 @@ class Reason(StrEnum):
     REGENERATED_ON_EDIT = "RegeneratedOnEdit"  # an edit would replace the generated values in a Secret of a Template instance
     GENERATED_VALUES_UNVERIFIED = "GeneratedValuesUnverified"  # a field may not match the template or the kept values
     NAMESPACES_LEFT_OUT = "NamespacesLeftOut"  # the scope selects reserved namespaces, which the parent does not serve
-    ACCOUNT_EXPOSED = "AccountExposed"  # a cluster-scoped parent or template has its ServiceAccount in a Tenant's namespace
+    ACCOUNT_EXPOSED = "AccountExposed"  # a cluster-scoped parent or template has a ServiceAccount that a team can use
     ROLE_DELETION_PENDING = "RoleDeletionPending"  # a deleted prune role stays for the targets of this parent
     ITEMS_NOT_READY = "ItemsNotReady"  # only some items of `forEach` are not Ready, so dependent parents do not wait
     STATUS_NOT_WRITTEN = "StatusNotWritten"  # the API server refused the status or the inventory

@@ -156,16 +156,29 @@ def line_to_allow(account: Identity, accounts: Accounts) -> str:
     return f"serviceAccounts: {json.dumps([*entries, f'{account.namespace}/{account.name}'])}"
 
 
-def exposure(subject: Parent, owners: Mapping[str, str]) -> str:
-    """The warning for a cluster-scoped subject whose ServiceAccount a tenant can use, or "". `owners` is `Tenancy.owner`."""
+def is_for_teams(account: Identity, accounts: Accounts) -> bool:
+    """Whether only an entry */NAME allows this ServiceAccount. Such an entry is meant for the teams' own parents."""
+    is_matched = f"*/{account.name}" in accounts.impersonation
+    return is_matched and not accounts.lists(account) and account.namespace != ACCOUNTS_NAMESPACE
+
+
+def exposure(subject: Parent, owners: Mapping[str, str], accounts: Accounts | None = None) -> str:
+    """The warning for a cluster-scoped subject whose ServiceAccount a team can use, or "". `owners` is `Tenancy.owner`."""
     named = named_account(subject)
-    if named is None or named.namespace not in owners:
+    if named is None:
         return ""
+    if named.namespace in owners:
+        cause = f"is in a namespace of Tenant {owners[named.namespace]}, whose users"
+    elif accounts is not None and is_for_teams(named, accounts):
+        cause = f"is allowed only by the entry */{named.name} for teams, and the editors of its namespace"
+    else:
+        return ""
+    return f"ServiceAccount {named.namespace}/{named.name} {cause} can use its permissions: {_move(subject)}"
+
+
+def _move(subject: Parent) -> str:
     field_path = f"spec.{account_field(subject)}.namespace"
-    return (
-        f"ServiceAccount {named.namespace}/{named.name} is in a namespace of Tenant {owners[named.namespace]}, whose users can "
-        f"use its permissions: remove {field_path} and run `copyhold apply`, which creates one in {ACCOUNTS_NAMESPACE}"
-    )
+    return f"remove {field_path} and run `copyhold apply`, which creates one in {ACCOUNTS_NAMESPACE}"
 
 
 def groups_of(user: str) -> list[str]:

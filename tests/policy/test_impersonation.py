@@ -4,8 +4,10 @@ from dataclasses import replace
 
 import pytest
 
+from apis.copyhold import globalresourcepermittemplate, globaltenantresource
 from apis.intent import Identity
-from policy.account import Accounts, impersonation_denial, line_to_allow
+from apis.kind import Parent
+from policy.account import Accounts, exposure, impersonation_denial, line_to_allow
 
 LIMITED = Accounts(
     Identity("copyhold-system", "distributor"),
@@ -47,3 +49,24 @@ def test_a_denial_names_the_service_accounts_that_work(home: str, accounts: Acco
 def test_the_line_to_add_repeats_the_present_entries() -> None:
     line = line_to_allow(Identity("blog", "app"), LIMITED)
     assert line == 'serviceAccounts: ["*/copyhold-runner", "shop/deployer", "blog/app"]'
+
+
+def subjects(named: str) -> list[Parent]:
+    account = dict(zip(("namespace", "name"), named.split("/"), strict=True))
+    fields = {"serviceAccount": globaltenantresource.KIND, "impersonation": globalresourcepermittemplate.KIND}
+    return [Parent(kind, {"metadata": {"name": "a"}, "spec": {field: account}}) for field, kind in fields.items()]
+
+
+@pytest.mark.parametrize(
+    ("named", "entry", "is_exposed"),
+    [
+        ("shop/copyhold-runner", "blog/*", True),
+        ("shop/copyhold-runner", "shop/*", False),
+        ("shop/copyhold-runner", "shop/copyhold-runner", False),
+        ("shop/other", "blog/*", False),
+        ("copyhold-accounts/copyhold-runner", "blog/*", False),
+    ],
+)
+def test_an_entry_for_all_namespaces_exposes_a_cluster_scoped_parent(named: str, entry: str, is_exposed: bool) -> None:
+    accounts = Accounts(impersonation=("*/copyhold-runner", entry))
+    assert [bool(exposure(subject, {}, accounts)) for subject in subjects(named)] == [is_exposed] * 2

@@ -7,6 +7,7 @@ import click
 from apis.kind import Parent
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import warn
+from manager.client.apply.accounts import check_not_for_teams
 from manager.client.apply.session import Session
 from manager.client.inspect.rbac import rbac
 from manager.common.yaml_writer import to_yaml
@@ -22,6 +23,8 @@ def as_files(parents: Sequence[Parent]) -> list[Found]:
 
 async def export(session: Session, parents: Sequence[Parent], options: Options) -> None:
     """Print the parents after their ServiceAccounts and roles."""
+    if not options.force:
+        check_not_for_teams(parents, session.planner.accounts)
     manifests = [parent.object for parent in parents]
     if not options.skip_rbac:
         planner = session.planner_for(parents, Folder(as_files(parents)))

@@ -17,7 +17,7 @@ from manager.dryrun.user_reads import Unreadable
 from manager.kube.permissions import impersonating, is_allowed_for, review_status
 from manager.kube.published_settings import controller_account, read_binding
 from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
-from policy.account import account_field, impersonation_denial, line_to_allow, named_account, own_account
+from policy.account import Accounts, account_field, impersonation_denial, is_for_teams, line_to_allow, named_account, own_account
 from policy.accounts_namespace import namespace_manifest, refusal
 from policy.kube.conditions import ready_of
 from policy.plan.messages.failures import some
@@ -53,7 +53,7 @@ async def _is_allowed_by_hand(session: Session, parent: Parent, account: Identit
 
 
 async def check_new_accounts(session: Session, planner: Planner, parents: Sequence[Parent]) -> None:
-    """Raise Blocked if a cluster-scoped parent would get a new ServiceAccount in a Tenant's namespace."""
+    """Raise Blocked if a cluster-scoped parent would get a new ServiceAccount that a team can use."""
     new = {}
     for parent in parents:
         account = named_account(parent)
@@ -69,8 +69,22 @@ async def check_new_accounts(session: Session, planner: Planner, parents: Sequen
         if world.unknown or account.namespace in world.owner:
             whose = "may belong to a Tenant" if world.unknown else f"belongs to Tenant {world.owner[account.namespace]}"
             fault = f"namespace {account.namespace} {whose}, whose users could use ServiceAccount {account.name}"
-            remedy = f"use the namespace {ACCOUNTS_NAMESPACE}, which is the default, or add --force"
-            raise Blocked(Reason.ACCOUNT_REFUSED, f"{parent}: spec.{account_field(parent)}: {fault}: {remedy}")
+            raise _exposed(parent, fault)
+    check_not_for_teams(list(new.values()), planner.accounts)
+
+
+def check_not_for_teams(parents: Sequence[Parent], accounts: Accounts) -> None:
+    """Raise Blocked for a cluster-scoped parent whose ServiceAccount only an entry */NAME allows."""
+    for parent in parents:
+        account = named_account(parent)
+        if account is not None and is_for_teams(account, accounts):
+            entry = f"only the entry */{account.name} for teams allows ServiceAccount {account.namespace}/{account.name}"
+            raise _exposed(parent, f"{entry}, and the editors of its namespace could use it")
+
+
+def _exposed(parent: Parent, fault: str) -> Blocked:
+    remedy = f"use the namespace {ACCOUNTS_NAMESPACE}, which is the default, or add --force"
+    return Blocked(Reason.ACCOUNT_REFUSED, f"{parent}: spec.{account_field(parent)}: {fault}: {remedy}")
 
 
 async def check_runners(session: Session, parents: Sequence[Parent]) -> None:

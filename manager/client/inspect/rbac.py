@@ -304,7 +304,7 @@ class _Builder:
             raise problem.reworded(f"{subject}: {problem}") from None
         if refusal := taken_refusal(named_account(subject), self.cache.namespaces):
             raise refusal.reworded(f"{subject}: {refusal}")
-        if exposed := exposure(subject, self.cache.tenancy.owner):
+        if exposed := exposure(subject, self.cache.tenancy.owner, accounts):
             self._warn(subject, exposed)
         title = f"ServiceAccount {identity.namespace}/{identity.name}"
         if family is not Family.NATIVE:

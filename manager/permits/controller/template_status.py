@@ -52,7 +52,7 @@ class PermitTemplateLoop(StatusLoop[str]):
         Without `accounts`, only the spec is checked.
         """
         super().__init__(cluster, cache, elector, now)
-        self._check, self._ready = check, ready
+        self._check, self._ready, self._accounts = check, ready, accounts
         self._runners = accounts and Runners(cluster, accounts, watch_accounts, self.later)
         self._checks = self._runners and TemplateChecks(cluster, cache, elector, now, self._runners, self.changed)
         self._reported: dict[str, Manifest] = {}  # the templates that were passed to `ready`
@@ -84,7 +84,7 @@ class PermitTemplateLoop(StatusLoop[str]):
         self._reported[key] = manifest
         self._ready(manifest, problem is None)
         found = dict(self._checks.track(manifest) if self._checks and problem is None else {})
-        if exposed := exposure(Parent(KINDS[manifest["kind"]], manifest), self._cache.tenancy.owner):
+        if exposed := exposure(Parent(KINDS[manifest["kind"]], manifest), self._cache.tenancy.owner, self._accounts):
             found[Reason.ACCOUNT_EXPOSED] = exposed
         status = template_status(manifest, problem, self._cache.namespaces, format_time(self._now()), found)
         await self._write_status(KINDS[manifest["kind"]], manifest, status)

@@ -90,7 +90,7 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
         if instance and (later := closed_system_namespaces(instance, plan_ctx.tenancy, plan_ctx.reserved)):
             message = f"as before the upgrade, nothing is applied to {some(later)}: the next edit of spec applies it"
             found.append((Reason.CLOSED_SINCE_UPGRADE, f"{message}, unless spec.selector excludes these namespaces"))
-    if exposed := exposure(state.parent, plan_ctx.tenancy.owner):
+    if exposed := exposure(state.parent, plan_ctx.tenancy.owner, plan_ctx.accounts):
         found.append((Reason.ACCOUNT_EXPOSED, exposed))
     if roles := plan_ctx.deleted_roles(state.parent):
         found.append((Reason.ROLE_DELETION_PENDING, describe_wait(roles)))

@@ -6,6 +6,7 @@ from apis.intent import Identity
 from manager.app.publisher import settings_of
 from manager.cli import controller_settings
 from manager.client.apply import accounts
+from policy.account import Accounts
 from policy.settings import DEFAULTS
 from tests.scenario.apply.user import generated, parent_of
 from tests.support.stage import config_map
@@ -39,3 +40,20 @@ def test_apply_refuses_an_unlisted_service_account_before_its_first_write(stage,
         admin.run("apply --dry-run --force", parent)
         admin.run("apply --yes", parent_of(stage, shop, config_map("a"), serviceAccount={"name": stage.name("app")}))
     admin.run("apply --yes", parent)  # the installed controller has a role that the list does not describe
+
+
+def test_the_service_account_of_teams_needs_force_and_is_reported(stage, admin, publish):
+    shop, entries = stage.namespace("shop"), ("copyhold-accounts/*", "*/copyhold-runner")
+    stage.manager(accounts=Accounts(impersonation=entries))
+    publish(*entries)
+    parent = parent_of(stage, shop, config_map("a"), serviceAccount={"name": "copyhold-runner", "namespace": shop})
+    assert "only the entry */copyhold-runner" in admin.run("apply --yes", parent, code=1)
+    assert generated(stage) == []
+    stage.create(config_map("source", namespace=shop))
+    export = f"copy configmap/source -n {shop} --to blog --service-account {shop}/copyhold-runner --export"
+    assert "only the entry */copyhold-runner" in admin.run(export, code=1)
+    admin.run(f"{export} --force")
+    admin.run("apply --yes --force", parent)
+    assert "*/copyhold-runner" in stage.condition(parent, "AccountExposed")["message"]
+    admin.run("apply --yes", parent_of(stage, shop, config_map("a"), serviceAccount={"name": stage.name("app")}))
+    assert "AccountExposed" not in str(stage.read(parent)["status"])
