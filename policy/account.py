@@ -173,10 +173,11 @@ def exposure(subject: Parent, owners: Mapping[str, str], accounts: Accounts | No
         cause = f"is allowed only by the entry */{named.name} for teams, and the editors of its namespace"
     else:
         return ""
-    return f"ServiceAccount {named.namespace}/{named.name} {cause} can use its permissions: {_move(subject)}"
+    return f"ServiceAccount {named.namespace}/{named.name} {cause} can use its permissions: {move_remedy(subject)}"
 
 
-def _move(subject: Parent) -> str:
+def move_remedy(subject: Parent) -> str:
+    """How a cluster-scoped subject gets a ServiceAccount that no team can use."""
     field_path = f"spec.{account_field(subject)}.namespace"
     return f"remove {field_path} and run `copyhold apply`, which creates one in {ACCOUNTS_NAMESPACE}"
 

@@ -7,7 +7,10 @@ import pytest
 from apis.copyhold import globalresourcepermittemplate, globaltenantresource
 from apis.intent import Identity
 from apis.kind import Parent
+from apis.meta import Manifest
 from policy.account import Accounts, exposure, impersonation_denial, line_to_allow
+from policy.findings.accounts import account_findings, doubtful_namespaces
+from policy.rbac.generated import LABELS
 
 LIMITED = Accounts(
     Identity("copyhold-system", "distributor"),
@@ -70,3 +73,29 @@ def subjects(named: str) -> list[Parent]:
 def test_an_entry_for_all_namespaces_exposes_a_cluster_scoped_parent(named: str, entry: str, is_exposed: bool) -> None:
     accounts = Accounts(impersonation=("*/copyhold-runner", entry))
     assert [bool(exposure(subject, {}, accounts)) for subject in subjects(named)] == [is_exposed] * 2
+
+
+def test_only_a_namespace_that_is_not_reserved_is_in_doubt() -> None:
+    named = [each for space in ("shop", "copyhold-accounts", "copyhold-system", "kube-system") for each in subjects(f"{space}/a")]
+    assert doubtful_namespaces(named, Accounts()) == {"shop"}
+
+
+def binding(kind: str, name: str, **metadata: object) -> Manifest:
+    return {"metadata": metadata, "subjects": [{"kind": kind, "name": name}]}
+
+
+@pytest.mark.parametrize(
+    ("bindings", "is_noted"),
+    [
+        ([binding("Group", "devs")], True),
+        ([binding("ServiceAccount", "ci")], True),
+        (None, True),
+        ([], False),
+        ([binding("ServiceAccount", "copy")], False),
+        ([binding("ServiceAccount", "other", labels=LABELS)], False),
+    ],
+)
+def test_a_service_account_is_noted_unless_no_other_subject_has_a_role_beside_it(
+    bindings: list[Manifest] | None, is_noted: bool
+) -> None:
+    assert len(list(account_findings(subjects("shop/copy"), {"shop": bindings}))) == 2 * is_noted

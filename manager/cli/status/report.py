@@ -14,6 +14,7 @@ from manager.client.install.left_data import LeftData
 from manager.client.overview.controller_health import ControllerHealth, Health
 from manager.client.overview.namespace_view import NamespaceView
 from manager.client.overview.subjects import Source
+from policy.findings.accounts import RoleBindings, account_findings
 from policy.findings.collect import findings
 from policy.findings.coverage import Coverage
 from policy.findings.finding import Finding, Urgency
@@ -77,15 +78,18 @@ def report_of(
     coverages: Sequence[Coverage] = (),
     *,
     left: LeftData,
+    bindings: RoleBindings,
 ) -> Report:
     """The report for a namespace, or for all."""
     subjects = [subject for source in sources for subject in source.subjects]
     counts = Counter(_noun(subject.kind) for subject in subjects)
     omitted = (each for each in sources if each.listing is None or (each.namespace and not each.name))
     omissions = [Omission(source.kind, source.namespace) for source in omitted]
-    found = findings(
-        subjects, now, namespace, coverages, left_findings(left.objects, left.namespace, is_complete=not left.failures)
+    others = (
+        *left_findings(left.objects, left.namespace, is_complete=not left.failures),
+        *account_findings(subjects, bindings),
     )
+    found = findings(subjects, now, namespace, coverages, others)
     may_miss_data = controller.leaves_data and bool(left.failures)
     return Report(controller, {noun: counts[noun] for noun in _NOUNS}, found, omissions, now, view, coverages, may_miss_data)
 

@@ -18,12 +18,14 @@ from manager.cli.signals import until_signal
 from manager.cli.status.report import Report, report_of
 from manager.cli.status.text import lines
 from manager.client.install.left_data import LeftData, find_left_data
+from manager.client.overview.account_users import read_role_bindings
 from manager.client.overview.controller_health import read_health
 from manager.client.overview.namespace_view import read_namespace, read_records
 from manager.client.overview.subjects import Source, read_sources
 from manager.common.frontends import report_retry
 from manager.kube.client import ApiCluster
 from manager.kube.clock import ServerTime
+from policy.findings.accounts import RoleBindings
 from policy.findings.collect import KINDS
 
 PERIOD = 10.0
@@ -55,7 +57,7 @@ async def show_status(request: Request, kubeconfig: str | None, context: str | N
         if request.watch:
             await until_signal(_watch(cluster, sources, left, request, now))
             return 0
-        report = await _report(cluster, sources, left, request, now())
+        report = await _report(cluster, sources, left, await _read_bindings(cluster, sources, request), request, now())
     _print(report, request)
     return report.exit_code
 
@@ -85,6 +87,11 @@ async def _read_left(cluster: ApiCluster, sources: list[Source], request: Reques
     return left.of(Parent.named(source.kind, source.namespace, source.name))
 
 
+async def _read_bindings(cluster: ApiCluster, sources: list[Source], request: Request) -> RoleBindings:
+    subjects = [subject for source in sources for subject in source.subjects]
+    return await read_role_bindings(cluster, subjects, request.namespace)
+
+
 def _readable(sources: list[Source], namespace: str) -> list[Source]:
     if any(source.listing is not None for source in sources):
         return sources
@@ -94,17 +101,20 @@ def _readable(sources: list[Source], namespace: str) -> list[Source]:
     raise Blocked(Reason.FORBIDDEN, f"you may not list {what}: ask for the role copyhold-auditor")
 
 
-async def _report(cluster: ApiCluster, sources: list[Source], left: LeftData, request: Request, now: datetime) -> Report:
+async def _report(
+    cluster: ApiCluster, sources: list[Source], left: LeftData, bindings: RoleBindings, request: Request, now: datetime
+) -> Report:
     health, namespace = await read_health(cluster, now), request.namespace
     if not namespace or request.name:
-        return report_of(health, sources, namespace, now, left=left)
+        return report_of(health, sources, namespace, now, left=left, bindings=bindings)
     view = await read_namespace(cluster, namespace)
     subjects = [subject for source in sources for subject in source.subjects]
     coverages = await view.coverages(subjects, partial(read_records, cluster, namespace=namespace))
-    return report_of(health, sources, namespace, now, view, coverages, left=left)
+    return report_of(health, sources, namespace, now, view, coverages, left=left, bindings=bindings)
 
 
 async def _watch(cluster: ApiCluster, sources: list[Source], left: LeftData, request: Request, now: ServerTime) -> None:
+    bindings = await _read_bindings(cluster, sources, request)
     changed = asyncio.Event()
     readable = (source for source in sources if source.listing is not None)
     tasks = [asyncio.create_task(source.watch(cluster, changed.set, report_retry)) for source in readable]
@@ -114,8 +124,9 @@ async def _watch(cluster: ApiCluster, sources: list[Source], left: LeftData, req
             changed.clear()
             try:
                 if time.monotonic() >= searched + PERIOD:  # it lists every kind
+                    bindings = await _read_bindings(cluster, sources, request)
                     left, searched = await _read_left(cluster, sources, request), time.monotonic()
-                report = await _report(cluster, sources, left, request, now())
+                report = await _report(cluster, sources, left, bindings, request, now())
             except Unavailable as problem:
                 report_retry(problem)
             else:

@@ -9,6 +9,7 @@ from manager.client.apply import accounts
 from policy.account import Accounts
 from policy.settings import DEFAULTS
 from tests.scenario.apply.user import generated, parent_of
+from tests.support.permits import role_binding
 from tests.support.stage import config_map
 
 pytestmark = pytest.mark.e2e
@@ -57,3 +58,15 @@ def test_the_service_account_of_teams_needs_force_and_is_reported(stage, admin, 
     assert "*/copyhold-runner" in stage.condition(parent, "AccountExposed")["message"]
     admin.run("apply --yes", parent_of(stage, shop, config_map("a"), serviceAccount={"name": stage.name("app")}))
     assert "AccountExposed" not in str(stage.read(parent)["status"])
+
+
+def test_status_notes_a_service_account_in_the_namespace_of_a_source(stage, admin):
+    shop = stage.namespace("shop")
+    stage.manager()
+    parent = parent_of(stage, shop, config_map("a"), serviceAccount={"name": "copy", "namespace": shop})
+    admin.run("apply --yes", parent)
+    assert "kubectl get rolebindings" not in admin.status(parent)
+    stage.create(role_binding("team", shop, "edit", "mallory"))
+    assert f"kubectl get rolebindings -n {shop}" in admin.status(parent)
+    admin.run("apply --yes", parent_of(stage, shop, config_map("a"), serviceAccount={"name": stage.name("app")}))
+    assert "kubectl get rolebindings" not in admin.status(parent)

@@ -1,0 +1,29 @@
+"""Reads the RoleBindings that show who may be able to use the ServiceAccounts of cluster-scoped parents."""
+
+from collections.abc import Sequence
+
+from apis.kind import Parent
+from apis.meta import Manifest
+from apis.problems import Forbidden
+from manager.common.pacing import gathered
+from manager.kube.interfaces import ClusterReader
+from manager.kube.published_settings import installed_namespace
+from manager.kube.resources import RBAC_RESOURCES
+from policy.account import Accounts, named_account
+from policy.findings.accounts import RoleBindings, doubtful_namespaces
+
+
+async def read_role_bindings(reader: ClusterReader, subjects: Sequence[Parent], only: str) -> RoleBindings:
+    """The RoleBindings beside the ServiceAccounts of these subjects: in the namespace `only`, or in all."""
+    if not any(map(named_account, subjects)):
+        return {}
+    home = await installed_namespace(reader)
+    namespaces = doubtful_namespaces(subjects, Accounts(manager_namespace=home) if home else Accounts())
+
+    async def read(namespace: str) -> tuple[str, Sequence[Manifest] | None]:
+        try:
+            return namespace, (await reader.list(RBAC_RESOURCES["RoleBinding"], namespace)).items
+        except Forbidden:
+            return namespace, None
+
+    return dict(await gathered(read(namespace) for namespace in sorted(namespaces) if only in ("", namespace)))
