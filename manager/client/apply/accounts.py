@@ -92,21 +92,29 @@ async def check_runners(session: Session, parents: Sequence[Parent]) -> None:
     for template in (each for each in parents if each.kind.lower is None):
         live = await session.read(template)
         if live is not None and _runner(live) != _runner(template):
-            await check_unused(session, template, "the permissions of the present spec.impersonation")
+            await check_unused(session, template, "the permissions of the present spec.impersonation", moves=True)
 
 
 def _runner(template: Parent) -> object:
     return named_account(template) or text_at(template.object, "spec", "impersonation", "name")
 
 
-async def check_unused(session: Session, template: Parent, what: str) -> None:
-    """Raise Blocked while a permit has targets, which it deletes with the roles of its template."""
+async def check_unused(session: Session, template: Parent, what: str, *, moves: bool = False) -> None:
+    """Raise Blocked while a permit has targets, which it deletes with the roles of its template.
+
+    If the template `moves` to another runner, a permit that has yet to start with the former runner counts too.
+    """
     permits = []
     for manifest in await objects_of(session.planner_for([template]).reader, resourcepermit.KIND):
         permit = Parent(resourcepermit.KIND, manifest)
         kind, name = (text_at(manifest, "spec", "template", field) for field in ("kind", "name"))
         uses_it = (kind, name) == (template.kind.kind, template.name) and template.namespace in ("", permit.namespace)
-        if uses_it and any(not record.gone for record in (await session.records(permit)).values()):
+        if not uses_it:
+            continue
+        is_open = permit.status.get("phase") not in (Phase.DENIED, Phase.EXPIRED)
+        runner = resourcepermit.runner_of(manifest)  # a permit without a snapshot gets the new runner
+        loses_runner = moves and is_open and runner.name and runner != own_account(template)
+        if loses_runner or any(not record.gone for record in (await session.records(permit)).values()):
             permits.append(permit)
     if not permits:
         return

@@ -1,6 +1,7 @@
 """`copyhold permit offer` writes all that a first permit needs, and `copyhold delete` removes it."""
 
 import shlex
+from datetime import UTC, datetime, timedelta
 
 import pytest
 import yaml
@@ -145,3 +146,21 @@ def test_a_second_run_adds_a_namespace_and_a_replacement_withdraws_people(permit
 
     assert "ClusterRole edti does not exist" in terminal.offer(f"-n {shop} --auto oncall --yes", 1, role="edti")
     assert "does not exist: correct -n" in terminal.offer(f"-n {stage.name('typo')} --auto oncall --yes", 1)
+
+
+@pytest.mark.parametrize("phase", ["Requested", "Approved"])
+def test_a_runner_does_not_move_while_a_permit_has_yet_to_start(permits, terminal, phase):
+    stage, shop = permits.stage, terminal.shop
+    words = f"-n {shop} --to devs --approvers sre"
+    terminal.offer(f"{words} --yes")
+    start = (datetime.now(UTC) + timedelta(hours=1)).strftime("%Y-%m-%dT%H:%M:%SZ")
+    terminal.request("ann", "devs", f"--start {start}")
+    permit = permits.reaches(ref(VERSION, "ResourcePermit", stage.name("p"), shop), "Requested")
+    if phase == "Approved":
+        terminal.run(f"permit approve {stage.name('p')} -n {shop} --yes --as bob --as-group sre")
+        permits.reaches(permit, phase)
+
+    moved = terminal.template | {"spec": stage.read(terminal.template)["spec"] | {"impersonation": {"name": stage.name("new")}}}
+    refusal = terminal.run("apply --yes -f -", 1, yaml.safe_dump(moved))
+    terminal.run(refusal.partition("run `copyhold ")[2].partition("`")[0])
+    eventually(lambda: terminal.run("apply --yes -f -", given=yaml.safe_dump(moved)))
