@@ -30,7 +30,9 @@ _OWN_NAMESPACE = (placeholder("namespace.metadata.name"), placeholder("request.n
 _ITEM_NAMESPACE = placeholder("item.metadata.namespace")
 _OWN_TENANT = placeholder("tenant.metadata.name")
 _NAMESPACE = ("", "Namespace")
-_GRANTING = frozenset({"bind", "escalate", "impersonate"})
+_GRANTING = frozenset({"bind", "escalate", "impersonate", "impersonate-on"})
+"""The verbs that grant more, up to their first colon. Constrained impersonation adds a mode, as in `impersonate:user-info`."""
+
 _BY_HAND = "grant that with a role of your own"
 
 
@@ -378,7 +380,7 @@ class _Collector:
         refused = {
             each
             for each in self.found.permissions
-            if each.verb in _GRANTING
+            if each.verb.partition(":")[0] in _GRANTING
             or (outline.home and not each.namespace)
             or (outline.confined and each.namespace not in outline.namespaces)
         }

@@ -343,3 +343,13 @@ def test_the_controller_may_put_back_the_values_of_each_watched_kind_except_secr
     patched = {(rule["apiGroups"][0], name) for rule in role["rules"] if "patch" in rule["verbs"] for name in rule["resources"]}
     watched = {(group, plural) for group, plurals in WATCHED.items() for plural in plurals.split()}
     assert patched == watched - {("", "secrets")}
+
+
+@pytest.mark.parametrize(
+    "verb", ["impersonate", "impersonate:serviceaccount", "impersonate:user-info", "impersonate-on:serviceaccount:get"]
+)
+def test_a_tenant_gets_no_verb_of_impersonation(verb: str) -> None:
+    rule = {"apiGroups": ["authentication.k8s.io"], "resources": ["serviceaccounts"], "verbs": [verb]}
+    found = printed_rbac(given=[tr({"targets": [role(rule)]})])
+    assert found.grants == {f"shop roles[r] {WRITE}"}
+    assert "leaves out" in found.warnings
