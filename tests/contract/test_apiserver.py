@@ -920,6 +920,21 @@ def test_terminating_binding_still_grants_access(api: Api, namespace: str) -> No
     let_go(api, dying)
 
 
+def test_removing_the_finalizers_of_a_binding_needs_only_patch(api: Api, namespace: str) -> None:
+    rule = {"apiGroups": ["rbac.authorization.k8s.io"], "resources": ["rolebindings"], "verbs": ["get", "patch"]}
+    api.create(role(namespace, "list")).expect(201)
+    api.create(ref("rbac.authorization.k8s.io/v1", "Role", "patcher", namespace) | {"rules": [rule]}).expect(201)
+    patching = binding(namespace, "patcher", "patcher")
+    api.create(patching | {"roleRef": patching["roleRef"] | {"name": "patcher"}}).expect(201)
+    dying = api.create(holding(binding(namespace, "dying", "first"))).expect(201).body
+    api.delete(dying).expect(200)
+    patcher = api.as_user("patcher")
+    eventually(lambda: patcher.get(dying).expect(200))
+    patcher.merge_patch(dying, {"subjects": []}).expect(403)
+    patcher.merge_patch(dying, {"metadata": {"finalizers": []}}).expect(200)
+    assert gone(api, dying)
+
+
 def test_foreground_deletion_deletes_dependents_first(api: Api, namespace: str) -> None:
     """Line 25: this happens even while another finalizer keeps the owner."""
     parent = api.create(holding(config_map(namespace, name="owner"))).expect(201).body

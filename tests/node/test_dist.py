@@ -99,7 +99,7 @@ def test_a_finalizer_does_not_prolong_access_under_limited_impersonation(cluster
     eventually(lambda: not api.get(BINDING).expect(200).body.get("subjects"), timeout=30)
 
 
-def test_a_binding_with_a_finalizer_is_emptied_once_its_runner_is_allowed_again(cluster: Cluster, chart: Path) -> None:
+def test_a_binding_loses_its_finalizer_if_its_runner_is_no_longer_allowed(cluster: Cluster, chart: Path) -> None:
     cluster.install("impersonation.serviceAccounts={*/runner}", chart=chart)
     api = cluster.api
     populate(api)
@@ -111,12 +111,7 @@ def test_a_binding_with_a_finalizer_is_emptied_once_its_runner_is_allowed_again(
     )
 
     cluster.copyhold("permit", "expire", "debug", "--namespace", HOME)
-    permit = ref(VERSION, "ResourcePermit", "debug", HOME)
-    eventually(lambda: reports(api, permit, "False", "remove the object's finalizers"), timeout=30)
-    assert api.get(BINDING).expect(200).body["subjects"]
-
-    cluster.helm("upgrade", str(chart), "--set=impersonation.serviceAccounts={*/runner}")
-    eventually(lambda: not api.get(BINDING).expect(200).body.get("subjects"), timeout=90)
+    eventually(lambda: not exists(api, BINDING), timeout=30)
 
 
 def test_the_limited_controller_cannot_point_its_webhooks_at_other_kinds(cluster: Cluster, chart: Path) -> None:

@@ -26,7 +26,7 @@ from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster, Resource
 from manager.kube.permissions import is_allowed
 from manager.permits.controller.context import PermitObserver
-from manager.permits.controller.revoke import empty
+from manager.permits.controller.revoke import empty, removing_finalizers_if_refused
 from manager.reconcile.actions.outcome import ExecuteOptions
 from manager.reconcile.applying.executor import execute_one
 from manager.reconcile.context import ReconcileContext
@@ -210,7 +210,8 @@ class LeftoverLoop:
                 log.info("target of a deleted permit revoked", target=str(key), permit=permit.uid, verb=str(decision.verb))
                 return
         if deleted and live.terminating and all(one.created and has_ended(one, now) for one in deleted):
-            await _write(plan_ctx, deleted[0], partial(empty, controller.cluster, record))
+            async with removing_finalizers_if_refused(controller.cluster, record, _as_controller(deleted[0])):
+                await _write(plan_ctx, deleted[0], partial(empty, controller.cluster, record))
         for decision in decisions.values():
             if decision.verb == Verb.CONFLICT:
                 raise Blocked(decision.reason, f"{decision.message} with: {release_command(key)}")
@@ -236,13 +237,17 @@ async def _execute(ctx: ReconcileContext, plan_ctx: PlanContext, decision: Decis
         raise outcome.problem
 
 
+def _as_controller(permit: PermitMarks) -> Owner:
+    return Owner(permit.manager, permit.uid, "", temporary=True, itself=True)
+
+
 async def _write(plan_ctx: PlanContext, permit: PermitMarks, write: Callable[[Owner], Awaitable[None]]) -> None:
     """Write as the controller, and if that is forbidden as the permit's ServiceAccount. Raises the problem of the last attempt.
 
     Without an origin, the annotation of the ServiceAccount may be older than the admission policy that guards it.
     """
     try:
-        await write(Owner(permit.manager, permit.uid, "", temporary=True, itself=True))
+        await write(_as_controller(permit))
     except Forbidden:
         if not permit.title or (named := account_of(permit.user)) is None:
             raise

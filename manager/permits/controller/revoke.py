@@ -5,15 +5,18 @@
 | the ServiceAccount lacks permissions | a parent's ServiceAccount releases the target, or the controller removes it |
 | another permit of the same template continues a target | the permit releases its fields, and the last permit deletes it |
 | a finalizer blocks the deletion of a role, binding or NetworkPolicy | it is emptied, so that it grants nothing |
+| no identity may empty such a binding | the controller removes its finalizers |
 | the API server does not respond | the removal is retried, and the permit is overdue until then |
 """
 
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import NamedTuple
 
 from apis.kind import Parent
-from apis.meta import Key
-from apis.problems import Forbidden, Gone, Problem, Stale
+from apis.meta import Key, Manifest
+from apis.problems import Blocked, Forbidden, Gone, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Cluster
@@ -28,7 +31,7 @@ from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planning.planner import owner_of
 from manager.reconcile.pruning.prune import prune_all
 from manager.reconcile.state import WHOLE, ParentState
-from policy.permits.revocation.emptying import can_be_emptied, emptying_patch
+from policy.permits.revocation.emptying import can_be_emptied, emptying_patch, finalizer_patch
 from policy.permits.revocation.substitutes import can_substitute, may_have_substitute, may_release_as_parent
 from policy.plan.decide import Owner, decide
 from policy.ssa.ownership import observe
@@ -133,10 +136,11 @@ async def _attempt(
 async def _empty_terminating(ctx: ReconcileContext, state: ParentState, record: Record) -> None:
     owner = Owner(state.parent.manager, state.parent.uid, record.account, temporary=True)
     try:
-        try:
-            await empty(ctx.cluster, record, replace(owner, itself=True))
-        except Forbidden:  # with limited impersonation, the controller lacks the verb `bind`
-            await empty(ctx.cluster, record, owner)
+        async with removing_finalizers_if_refused(ctx.cluster, record, owner):
+            try:
+                await empty(ctx.cluster, record, replace(owner, itself=True))
+            except Forbidden:  # with limited impersonation, the controller lacks the verb `bind`
+                await empty(ctx.cluster, record, owner)
     except (Gone, Stale):
         return  # the object was deleted or changed, so the next reconcile decides again
     except Problem as problem:
@@ -146,15 +150,39 @@ async def _empty_terminating(ctx: ReconcileContext, state: ParentState, record: 
 
 async def empty(cluster: Cluster, record: Record, owner: Owner) -> None:
     """Change a terminating role, binding or NetworkPolicy so that it has no effect."""
-    key, actor = record.key, actor_for(owner)
-    if not can_be_emptied(key):
+    if not can_be_emptied(record.key):
         return
     try:
-        found = await cluster.get(resource_of(record), key.namespace, key.name, actor=actor)
-        if found is not None and found["metadata"]["uid"] == record.uid and (patch := emptying_patch(key, found)):
-            await cluster.json_patch(resource_of(record), key.namespace, key.name, patch, actor=actor, proof=proof_for(owner))
+        await _patch(cluster, record, owner, emptying_patch)
     except Forbidden as problem:
         raise Forbidden(f"{problem}: remove the object's finalizers") from problem
+
+
+@asynccontextmanager
+async def removing_finalizers_if_refused(cluster: Cluster, record: Record, owner: Owner) -> AsyncIterator[None]:
+    """Remove the finalizers of a deleted binding as the controller, if the block may not empty it. That needs only `patch`.
+
+    Raises the block's refusal for any other object, and if the controller is refused too.
+    """
+    try:
+        yield
+    except Blocked:
+        try:
+            is_removed = await _patch(cluster, record, replace(owner, itself=True), finalizer_patch)
+        except Blocked:
+            is_removed = False
+        if not is_removed:
+            raise
+
+
+async def _patch(cluster: Cluster, record: Record, owner: Owner, patch_for: Callable[[Key, Manifest], list[Manifest]]) -> bool:
+    """Patch the recorded object, and never one that has replaced it. Returns whether there was something to change."""
+    key, actor = record.key, actor_for(owner)
+    found = await cluster.get(resource_of(record), key.namespace, key.name, actor=actor)
+    if found is None or found["metadata"]["uid"] != record.uid or not (patch := patch_for(key, found)):
+        return False
+    await cluster.json_patch(resource_of(record), key.namespace, key.name, patch, actor=actor, proof=proof_for(owner))
+    return True
 
 
 def describe_remaining(records: dict[Key, Record]) -> str:

@@ -1,6 +1,7 @@
 """Ends the effect of a deleted target that a finalizer keeps."""
 
 from apis.meta import GROUP, RBAC, Key, Manifest
+from policy.kube.contents import is_binding
 from policy.ssa.entries import pinned
 
 _NETWORK_POLICY = ("networking.k8s.io", "NetworkPolicy")
@@ -24,6 +25,12 @@ def emptying_patch(key: Key, found: Manifest) -> list[Manifest]:
     """The JSON patch for this version of the object. It is empty if the object has no effect any more."""
     operations = _network_policy(found) if key[:2] == _NETWORK_POLICY else _role_or_binding(found, _CONTENT[key[:2]])
     return pinned(found, operations)
+
+
+def finalizer_patch(key: Key, found: Manifest) -> list[Manifest]:
+    """The JSON patch that completes the deletion of a binding that still grants access. It is empty for any other object."""
+    still_grants = is_binding(key) and found["metadata"].get("deletionTimestamp") and found.get("subjects")
+    return pinned(found, [{"op": "add", "path": "/metadata/finalizers", "value": []}] if still_grants else [])
 
 
 def _network_policy(found: Manifest) -> list[Manifest]:

@@ -6,7 +6,7 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from apis.meta import RBAC
-from apis.problems import Gone, Stale, Unavailable
+from apis.problems import Forbidden, Gone, Stale, Unavailable
 from apis.reasons import Reason
 from manager.permits.controller import reconciler
 from manager.permits.controller.revoke import RECHECK_DELAY, describe_remaining, empty, revoke
@@ -113,6 +113,22 @@ async def test_a_binding_that_a_finalizer_keeps_is_emptied(scene, forbidden, use
     assert (await remaining_after_revoke(scene)).reason == Reason.TERMINATING
     assert scene.cluster.sent == [("delete", user, ME), ("patch", user, ME)]
     assert scene.read(BINDING)["subjects"] == []
+
+
+@pytest.mark.parametrize(("problem", "stays"), [(Forbidden("needs bind"), False), (Unavailable("no response"), True)])
+async def test_a_binding_loses_its_finalizers_if_no_identity_may_empty_it(scene, monkeypatch, problem, stays):
+    json_patch = scene.cluster.json_patch
+
+    async def keep_subjects(resource, namespace, name, patch, **options):
+        if patch[-1]["path"] == "/subjects":
+            raise problem
+        return await json_patch(resource, namespace, name, patch, **options)
+
+    monkeypatch.setattr(scene.cluster, "json_patch", keep_subjects)
+    scene.add_target(BINDING, permit(ME), **TERMINATING)
+    await remaining_after_revoke(scene)
+    assert bool(scene.read(BINDING)) is stays
+    assert scene.cluster.sent == ([] if stays else [("patch", CONTROLLER, ME)])
 
 
 @pytest.mark.parametrize(("problem", "reported"), [(Unavailable("no response"), True), (Stale("changed"), False)])
