@@ -94,6 +94,7 @@ SCOPE = {
     "policy.permits.phases.schedule": "*",
     "policy.permits.revocation.leftovers": "*",
     "policy.permits.succession": "*",
+    "policy.permits.continuation": "*",
     "policy.upgrade.follow_ups": "*",
     "policy.upgrade.permits": "is_kept_denial is_interrupted_without_origin",
     "manager.reconcile.planning.succession": "*",

@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import field, replace
 from datetime import datetime
+from functools import partial
 
 from apis.copyhold.resourcepermit import KIND
 from apis.intent import Group, Identity, Intent, Scope, ScopeKind
@@ -33,6 +34,7 @@ from manager.reconcile.planning.plan_context import PlanContext
 from manager.reconcile.rendering.sources import Source
 from manager.render.documents import Document, Job
 from policy.kube.canonical import whole
+from policy.permits.continuation import TIME_SHIFT, varied_variables
 from policy.permits.phases.schedule import time_limit
 from policy.permits.phases.snapshot import Snapshot
 from policy.permits.revocation.fail_safe import NO_END, with_timers
@@ -109,7 +111,8 @@ async def _prepare(
     wanted = _intent(groups, targets, identity)
     parent, home = Parent(KIND, permit | {"status": {"request": terms}}), plan_ctx.accounts.manager_namespace
     with _stuck_on_error(Reason.TEMPLATE_RENDERING_FAILED):
-        before = await find_predecessor(cluster, home, parent, extended, targets)
+        render_varied = partial(_render_varied, plan_ctx, case, identity, readings, now)
+        before = await find_predecessor(cluster, home, parent, extended, targets, render_varied)
         if before is not None:
             targets = before.clear
             terms = terms | {"requestName": request_name(before.permit)}
@@ -191,6 +194,18 @@ async def _render_groups(
         )
     check_size([target.manifest for group in groups for target in group.targets])
     return groups
+
+
+async def _render_varied(
+    plan_ctx: PlanContext, case: PermitRequest, identity: Identity, readings: Sequence[GroupContext], now: datetime
+) -> list[Manifest]:
+    """The targets of a slightly different request with the same context. Empty if the template refuses that request."""
+    varied = [replace(one, variables=varied_variables(one.variables), blind=None) for one in readings]
+    try:
+        groups = await _render_groups(plan_ctx, case, identity, varied, now + TIME_SHIFT)
+    except Invalid:
+        return []
+    return [whole(target.manifest) for group in groups for target in group.targets]
 
 
 def _documents(reading: GroupContext, answer: list[Document] | Problem) -> list[Document]:

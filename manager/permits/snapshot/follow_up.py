@@ -1,10 +1,11 @@
 """Lets a follow-up permit continue the snapshot of its predecessor.
 
 A template with fixed names may render different content each time, such as a random password or the name of the permit. The two
-permits would then conflict on their shared targets. The follow-up therefore applies the same objects with the same values.
+permits would then conflict on their shared targets. The follow-up therefore applies the same objects with the same values,
+as long as a new request would get them too (`policy.permits.continuation`).
 """
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import field
 
 import structlog
@@ -19,9 +20,11 @@ from manager.kube.resources import CONFIG_MAPS
 from manager.permits.signing import keys, verify
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.compare import CHANGES, key_of, with_fields
-from manager.permits.snapshot.layout import targets_of
+from manager.permits.snapshot.layout import targets_of, with_targets
 from manager.reconcile.planning.live import CreatedBy
+from policy.permits.continuation import is_still_rendered
 from policy.permits.phases.extension import data_keys, is_extended
+from policy.permits.revocation.fail_safe import GROUP_NAME
 from policy.permits.succession import extends
 
 log = structlog.get_logger("copyhold")
@@ -61,18 +64,26 @@ async def find_extended(reader: ClusterReader, namespace: str, permit: Parent) -
 
 
 async def find_predecessor(
-    reader: ClusterReader, namespace: str, permit: Parent, other: Parent | None, rendered: Sequence[Manifest]
+    reader: ClusterReader,
+    namespace: str,
+    permit: Parent,
+    other: Parent | None,
+    rendered: Sequence[Manifest],
+    render_varied: Callable[[], Awaitable[Sequence[Manifest]]],
 ) -> Predecessor | None:
-    """The extended permit `other`, if it shares a target with the new rendering and was rendered from the same inputs."""
+    """The extended permit `other`, if it shares a target with the new rendering, and differs only in generated values."""
     if other is None or not extends(permit, other) or _inputs(other) != _inputs(permit):
         return None
     if _keys(targets_of(other.status["request"])).isdisjoint(_keys(rendered)):
         return None
     try:
-        return Predecessor(other, await secrets.read(reader, namespace, other.object))
+        clear = await secrets.read(reader, namespace, other.object)
     except Blocked as problem:
         log.warning("snapshot of the extended permit not reused", permit=str(permit), extends=other.name, message=str(problem))
         return None
+    groups = with_targets(other.intent(), clear).groups
+    stored = [target for group in groups if group.name != GROUP_NAME for target in group.rendered]
+    return Predecessor(other, clear) if is_still_rendered(stored, rendered, await render_varied()) else None
 
 
 async def replaced_data(created_by: CreatedBy, extended: Parent, targets: Sequence[Manifest]) -> list[str]:

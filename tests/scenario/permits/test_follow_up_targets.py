@@ -183,3 +183,21 @@ def test_a_follow_up_is_rendered_again_unless_it_can_continue_the_snapshot(permi
     manager.start()
     live = stage.becomes(after, lambda live: "request" in (live.get("status") or {}))
     assert live["status"]["request"]["resources"][0]["targets"][0]["data"] == {"for": after["metadata"]["name"]}
+
+
+@pytest.mark.parametrize("allowed_now", ["old", "new"])
+def test_a_follow_up_gets_only_the_secret_that_the_context_allows_now(permits: Permits, allowed_now: str) -> None:
+    stage = permits.stage
+    stage.manager(permits=True)
+    source = stage.create(ref("v1", "ConfigMap", "allowed", permits.home) | {"data": {"secret": "old"}})
+    rule = READ[0] | {"resources": ["secrets"], "resourceNames": ["{{ context.allowed[0].data.secret }}"]}
+    role = ref(f"{RBAC}/v1", "Role", "{{ request.name }}") | {"rules": [rule]}
+    role["metadata"]["annotations"] = {"why": "{{ request.reason }}", "when": "{{ request.timestamp }}"}
+    context = {"resources": [{"index": "allowed", "apiVersion": "v1", "kind": "ConfigMap", "name": "allowed"}]}
+    template = permits.template("secret", group(role), context=context, **TERMS)
+    first = given(permits, template, reason="first")
+    stage.api.merge_patch(source, {"data": {"secret": allowed_now, "unused": "1"}}).expect(200)
+    after = permits.asked(template, extends=first["metadata"]["name"], reason="second")
+    (rendered,) = after["status"]["request"]["resources"][0]["targets"]
+    assert rendered["rules"][0]["resourceNames"] == [allowed_now]
+    assert (rendered["metadata"]["name"] == first["metadata"]["name"]) == (allowed_now == "old")
