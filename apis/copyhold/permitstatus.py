@@ -120,7 +120,7 @@ class Requested(_Wide):
     request_name: str | None = None
     """For a follow-up, the value of `request.name` in the template."""
     replaces: tuple[str, ...] = ()
-    """The objects with data that the follow-up does not continue. They are deleted when the extended permit ends."""
+    """The objects with data that the follow-up does not continue. It fails, and the extended permit deletes them at its end."""
     resources: tuple[RenderedGroup, ...]
     """The rendered groups that will be applied."""
     secret: str | None = None

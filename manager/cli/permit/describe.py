@@ -20,7 +20,6 @@ from policy.permits.exceptions.preview import NEEDS_CONTROLLER, lost_values, nee
 from policy.permits.permissions.access import access_of, for_review, namespaces_of
 from policy.permits.permissions.grants import amounts_to_all
 from policy.permits.permissions.risks import risks_of
-from policy.permits.phases.extension import replacement_warnings
 from policy.permits.phases.schedule import active_of, time_limit
 from policy.permits.revocation.fail_safe import timer_note, without_timers
 from policy.permits.revocation.remains import titles
@@ -83,7 +82,6 @@ def _access(permit: Manifest) -> Iterator[StyledLine]:
 
 def _warnings(status: Manifest) -> Iterator[StyledLine]:
     yield from (fact("finding", f"{each.summary} {each.remedy}", "bold red") for each in excess_of(status))
-    yield from (fact("data", text, "bold red") for text in replacement_warnings(status))
     if warning := session_warning(status):
         yield fact("sessions", warning, "yellow")
 

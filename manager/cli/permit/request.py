@@ -6,9 +6,10 @@ from typing import TYPE_CHECKING
 
 import click
 
-from manager.cli.common import FILE, at_terminal, dry_run_option, in_loop
+from manager.cli.common import FILE, at_terminal, dry_run_option, in_loop, say
 from manager.cli.permit.options import (
     DONE,
+    FAILED,
     Access,
     Named,
     duration_option,
@@ -117,19 +118,22 @@ def extend(
     """Request a follow-up to your Active permit NAME, with the same template and parameters.
 
     The follow-up needs approval like any other permit. It starts when NAME ends, so that access has no gap.
+    It fails if it cannot continue an object with data.
 
     \b
     Example:
       copyhold permit extend pod-reader-x7k2p -n shop --duration 1h
     """
     from manager.client.permits import client
+    from policy.permits.phases.extension import data_keys
 
     _check_usage(dry_run=dry_run, output=output, wait=wait)
 
     async def work() -> int:
         async with access.connect() as connection:
-            spec = client.follow_up_spec(await client.fetch(connection, permit), duration, reason)
-            return await _submit(connection, name, spec, dry_run=dry_run, output=output, wait=wait)
+            extended = await client.fetch(connection, permit)
+            spec, has_data = client.follow_up_spec(extended, duration, reason), bool(data_keys(extended.get("status") or {}))
+            return await _submit(connection, name, spec, dry_run=dry_run, output=output, wait=wait, has_data=has_data)
 
     return in_loop(work())
 
@@ -139,12 +143,24 @@ def _check_usage(*, dry_run: bool, output: str | None, wait: bool) -> None:
         raise click.UsageError("--wait cannot be combined with -o or --dry-run: remove one of them")
 
 
-async def _submit(connection: Session, name: str | None, spec: Manifest, *, dry_run: bool, output: str | None, wait: bool) -> int:
-    """Create a permit with the fields of `spec` that are not None, and return the exit code."""
+async def _submit(
+    connection: Session,
+    name: str | None,
+    spec: Manifest,
+    *,
+    dry_run: bool,
+    output: str | None,
+    wait: bool,
+    has_data: bool = False,
+) -> int:
+    """Create a permit with the fields of `spec` that are not None, and return the exit code.
+
+    With `has_data`, the permit must continue data, so the command waits for its dry run.
+    """
     from manager.cli.permit.wait import wait_for_decision
     from manager.client.permits import client
-    from manager.client.permits.overlap import warnings_about
-    from manager.permits.status import place_of
+    from manager.client.permits.overlap import wait_until_rendered, warnings_about
+    from manager.permits.status import place_of, status_of
 
     manifest = client.new_permit(connection.namespace, name, spec)
     made = await client.create(connection, manifest, dry_run=dry_run)
@@ -153,6 +169,11 @@ async def _submit(connection: Session, name: str | None, spec: Manifest, *, dry_
         print_document(manifest if dry_run else made, output or "yaml")
     else:
         click.echo(f"ResourcePermit {place_of(made)}: requested")
+    if has_data and not (dry_run or wait):
+        made = await wait_until_rendered(connection, made)
+        if failure := status_of(made).get("failure"):
+            say(f"copyhold: ResourcePermit {place_of(made)} has failed: {failure['message']}")
+            return FAILED
     for warning in await warnings_about(connection, made, stored=not dry_run):
         warn_once(warning)
     if wait:

@@ -1,4 +1,4 @@
-"""Reads the permits of a namespace to warn of those that grant the same access, and of data that a follow-up replaces."""
+"""Reads the permits of a namespace to warn of those that grant the same access."""
 
 import asyncio
 
@@ -8,9 +8,8 @@ from apis.problems import Problem
 from manager.client.permits import client
 from manager.client.permits.session import Session
 from manager.client.permits.watch import watch_until
-from manager.permits.status import obstacle, phase_of, status_of
+from manager.permits.status import obstacle, phase_of
 from policy.permits.permissions.overlap import overlap_warnings
-from policy.permits.phases.extension import data_keys, replacement_warnings
 from policy.permits.phases.schedule import GIVING
 
 RENDER_SECONDS = 3.0
@@ -24,21 +23,13 @@ async def warnings_about(connection: Session, permit: Manifest, *, stored: bool 
     except Problem as problem:
         return [f"could not check whether another permit grants the same access: {problem}"]
     granting = (each for each in others if phase_of(each) in GIVING and each["metadata"]["name"] != permit["spec"].get("extends"))
-    extended = (each for each in others if each["metadata"]["name"] == permit["spec"].get("extends"))
-    has_data = not phase_of(permit) and any(data_keys(status_of(each)) for each in extended)
-    if stored and not phase_of(permit) and (has_data or any(granting)):
-        permit = await _wait_until_rendered(connection, permit)
-    return [*(_data_warnings(permit) if has_data else ()), *overlap_warnings(permit, others, connection.now())]
+    if stored and not phase_of(permit) and any(granting):
+        permit = await wait_until_rendered(connection, permit)
+    return list(overlap_warnings(permit, others, connection.now()))
 
 
-def _data_warnings(permit: Manifest) -> list[str]:
-    if status_of(permit).get("request"):
-        return replacement_warnings(status_of(permit))
-    unknown = f"could not check yet whether the follow-up keeps the data of permit {permit['spec']['extends']}"
-    return [f"{unknown}: `copyhold permit show` names each object that it replaces"]
-
-
-async def _wait_until_rendered(connection: Session, permit: Manifest) -> Manifest:
+async def wait_until_rendered(connection: Session, permit: Manifest) -> Manifest:
+    """The permit after its dry run, or unchanged if the controller takes longer than `RENDER_SECONDS`."""
     try:
         async with asyncio.timeout(RENDER_SECONDS):
             return await watch_until(connection, permit, lambda seen: phase_of(seen) != Phase.CREATED or bool(obstacle(seen)))

@@ -36,7 +36,7 @@ from policy.permits.exceptions.preview import NEEDS_CONTROLLER, lost_values, nee
 from policy.permits.permissions.access import access_of
 from policy.permits.permissions.overlap import overlap_warnings
 from policy.permits.permissions.roles import subject
-from policy.permits.phases.extension import ended_early, replacement_warnings
+from policy.permits.phases.extension import ended_early
 from policy.permits.phases.schedule import ENDED, UNDECIDED
 from policy.permits.revocation.fail_safe import timer_note, without_timers
 from policy.permits.revocation.sessions import session_warning
@@ -123,7 +123,6 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         access=await derived(permit, access_of),
         requester=requester,
         sessions=session_warning(status),
-        replacements=replacement_warnings(status),
         needs_controller=needs_controller,
         controller_note=NEEDS_CONTROLLER,
         lost_values=lost_values,

@@ -19,6 +19,7 @@ from policy.permits.approval.approvable import check_approvable
 from policy.permits.approval.terms import check_automatic
 from policy.permits.errors import Refused
 from policy.permits.phases import manager_steps
+from policy.permits.phases.extension import not_continued
 from policy.permits.phases.transition import Transition
 from policy.permits.reasons import NOT_APPROVABLE
 from policy.permits.revocation.retention import with_default_retention
@@ -72,8 +73,8 @@ async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status:
     except Blocked as problem:
         return PrepareOutcome(*manager_steps.fail(status, str(problem.reason), str(problem), now))
     found = await recheck_snapshot(ctx.cluster, ctx.scheduler.plan_context(parent), parent.object, clear, now)
-    if found.failure:
-        return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, found.snapshot))
+    if failure := found.failure or not_continued(status["request"]):
+        return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, failure, now, found.snapshot))
     if refusal := _why_not_approvable(parent, found, _why_not_automatic(parent, found, now)):
         return PrepareOutcome(*manager_steps.fail(status, *refusal, now, found.snapshot))
     return PrepareOutcome(*manager_steps.retry(status, now, found.snapshot))

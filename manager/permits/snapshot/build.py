@@ -16,7 +16,7 @@ from functools import partial
 from apis.copyhold.resourcepermit import KIND
 from apis.intent import Group, Identity, Intent, Scope, ScopeKind
 from apis.kind import Parent
-from apis.meta import Manifest
+from apis.meta import Key, Manifest
 from apis.problems import Blocked, Invalid, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.values import value_class
@@ -24,8 +24,9 @@ from manager.kube.interfaces import Actor, Cluster
 from manager.kube.resources import SERVICE_ACCOUNTS
 from manager.permits.snapshot import grants as permissions
 from manager.permits.snapshot import secrets
+from manager.permits.snapshot.compare import key_of
 from manager.permits.snapshot.dryrun import DryRunResult, dry_run, preview_again
-from manager.permits.snapshot.follow_up import find_extended, find_predecessor, replaced_data
+from manager.permits.snapshot.follow_up import created_data, find_extended, find_predecessor
 from manager.permits.snapshot.layout import Rendered, check_size, has_secrets, stored_groups, with_targets
 from manager.permits.snapshot.placement import check_secrecy, place_targets
 from manager.permits.snapshot.request import PermitRequest
@@ -35,6 +36,7 @@ from manager.reconcile.rendering.sources import Source
 from manager.render.documents import Document, Job
 from policy.kube.canonical import whole
 from policy.permits.continuation import TIME_SHIFT, varied_variables
+from policy.permits.phases.extension import data_deadline, not_continued
 from policy.permits.phases.schedule import time_limit
 from policy.permits.phases.snapshot import Snapshot
 from policy.permits.revocation.fail_safe import NO_END, with_timers
@@ -76,8 +78,8 @@ class Prepared:
 async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, permit: Manifest, now: datetime) -> Prepared:
     """Render a template for a permit, dry-run the targets, and resolve the permissions that they grant.
 
-    A follow-up keeps the `request.name` of the extended permit. If a changed template cannot be applied to the same objects, it
-    uses its own name. Raises Stuck if a user must fix something first, and Unavailable.
+    A follow-up keeps the `request.name` of the extended permit. If it cannot be applied to the same objects, it uses its own
+    name. It fails if it does not continue all data. Raises Stuck if a user must fix something first, and Unavailable.
     """
     with _stuck_on_error(Reason.TEMPLATE_RESOLUTION_FAILED):
         case = PermitRequest.of(template, permit)
@@ -85,15 +87,18 @@ async def prepare(cluster: Cluster, plan_ctx: PlanContext, template: Manifest, p
         extended = await find_extended(cluster, plan_ctx.accounts.manager_namespace, parent)
     if extended is None:
         return await _prepare(cluster, plan_ctx, case, None, now)
-    continued = await _prepare(cluster, plan_ctx, replace(case, first_name=request_name(extended)), extended, now)
+    data = await created_data(plan_ctx.created_by, extended)
+    continued = await _prepare(cluster, plan_ctx, replace(case, first_name=request_name(extended)), extended, now, data)
     if not continued.failure:
         return continued
-    renamed = await _prepare(cluster, plan_ctx, case, extended, now)
-    return continued if renamed.failure else renamed
+    renamed = await _prepare(cluster, plan_ctx, case, extended, now, data)
+    if not renamed.failure:
+        return renamed
+    return replace(continued, failure=f"{continued.failure}; {data_deadline(case.terms, data)}") if data else continued
 
 
 async def _prepare(
-    cluster: Cluster, plan_ctx: PlanContext, case: PermitRequest, extended: Parent | None, now: datetime
+    cluster: Cluster, plan_ctx: PlanContext, case: PermitRequest, extended: Parent | None, now: datetime, data: Sequence[Key] = ()
 ) -> Prepared:
     permit, terms = case.permit, case.terms
     if extended is not None:
@@ -129,14 +134,15 @@ async def _prepare(
         "impersonation": {"namespace": identity.namespace, "name": identity.name},
         "resources": stored_groups(wanted.groups, mask_targets(clear, clear.key)),
     }
-    if extended is not None and (replaced := await replaced_data(plan_ctx.created_by, extended, clear)):
+    applied = {key_of(row) for row in trial.rows if row["verb"] != "Skip" or "message" in row}  # a retry may mend an error
+    if replaced := [str(key) for key in data if key not in applied]:
         request["replaces"] = replaced
     if has_secrets(clear):
         request["secret"] = secrets.name_of(permit)
     snapshot = Snapshot(request, trial.rows if before is None else before.preview(trial.rows), grants, roles)
     with _stuck_on_error(Reason.SNAPSHOT_TOO_LARGE):
         check_size([snapshot.request, *snapshot.preview, *snapshot.grants, *snapshot.roles])
-    return Prepared(snapshot, clear, trial.failure)
+    return Prepared(snapshot, clear, trial.failure or not_continued(request))
 
 
 async def recheck_snapshot(

@@ -86,11 +86,9 @@ async def find_predecessor(
     return Predecessor(other, clear) if is_still_rendered(stored, rendered, await render_varied()) else None
 
 
-async def replaced_data(created_by: CreatedBy, extended: Parent, targets: Sequence[Manifest]) -> list[str]:
-    """The objects with data that the extended permit deletes at its end, because they are not among these targets."""
-    continued = _keys(targets)
-    dropped = (key for key in data_keys(extended.status) if key not in continued)
-    return [str(key) for key in dropped if await created_by(extended.uid, key)]
+async def created_data(created_by: CreatedBy, extended: Parent) -> list[Key]:
+    """The objects with data that the extended permit deletes at its end, unless a follow-up continues them."""
+    return [key for key in data_keys(extended.status) if await created_by(extended.uid, key)]
 
 
 def _inputs(permit: Parent) -> tuple[object, ...]:

@@ -1,5 +1,6 @@
 """The rules for a follow-up permit, which continues the access of the permit in its `spec.extends`."""
 
+from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from apis.copyhold.permitstatus import Phase
@@ -10,6 +11,7 @@ from policy.kube.timestamps import parse_time
 from policy.permits.approval.actors import requester_of, same
 from policy.permits.audit.trail import end_entry
 from policy.permits.errors import Refused
+from policy.plan.messages.failures import some
 
 OVERLAP = timedelta(minutes=5)
 """How long before its start a follow-up is activated. A restart of the controller in that time causes no gap."""
@@ -58,11 +60,16 @@ def data_keys(status: Manifest) -> list[Key]:
     return [key for key, has_condition in targets if not is_stateless(key) or is_generated(key, has_condition=has_condition)]
 
 
-def replacement_warnings(status: Manifest) -> list[str]:
-    """One text for each object with data that a follow-up does not continue."""
-    request = status.get("request") or {}
-    end = f"when permit {request.get('extends')} ends, because the follow-up does not continue it"
-    return [f"{title} is deleted with its data {end}: save the data first" for title in request.get("replaces") or ()]
+def not_continued(request: Manifest) -> str:
+    """Why a follow-up fails although its dry run succeeds. Empty if it continues all data."""
+    dropped = some(request.get("replaces") or (), 3)
+    return dropped and f"the follow-up cannot continue {dropped}, which the template now omits, renames or skips"
+
+
+def data_deadline(request: Manifest, data: Sequence[Key]) -> str:
+    """When the data of the extended permit is deleted, for the message of a failed follow-up."""
+    deletion = f"permit {request['extends']} deletes {some([str(key) for key in data], 3)} at {request['startTime']}"
+    return f"{deletion}: save the data before then, and request a new permit afterwards"
 
 
 def ended_early(request: Manifest, extended: Manifest | None, now: datetime) -> bool:

@@ -121,29 +121,39 @@ def test_follow_ups_keep_the_name_of_a_deleted_first_permit_and_a_namesake_is_re
 
 
 @pytest.mark.e2e
-def test_the_command_and_the_review_name_the_data_that_a_follow_up_replaces(permits, server, tmp_path):
-    """The new rules conflict with those of the first permit, so the follow-up needs objects with its own name."""
+@pytest.mark.parametrize("change", ["conflict", "removed", "skipped"])
+def test_extend_fails_if_the_follow_up_cannot_continue_data(permits, server, tmp_path, change):
     stage = permits.stage
-    stage.manager(permits=True)
-    role = ref(f"{RBAC}/v1", "Role", "{{ request.name }}", permits.home)
-    template = sandbox(permits, "{{ request.name }}", role | {"rules": READ})
+    manager = stage.manager(permits=True)
+    role = ref(f"{RBAC}/v1", "Role", "{{ request.name }}", permits.home) | {"rules": READ}
+    data = group(ref("v1", "Namespace", "box-{{ request.name }}"))
+    if change == "skipped":
+        data = group(ref("v1", "Secret", "box-{{ request.name }}", permits.home), policy={"condition": "object == null"})
+    template = permits.global_template("sandbox", data, group(role), **TERMS)
     first = given(permits, template)
     kubeconfig = server.kubeconfig(tmp_path / "kubeconfig", as_user=permits.alice, namespace=permits.home)
 
-    def extend(name):
-        outputs = []
-        for words in (["extend", first["metadata"]["name"], "--duration", "1h", "--name", name], ["show", name]):
-            result = CliRunner().invoke(main, ["permit", *words, "--kubeconfig", str(kubeconfig)])
-            assert result.exit_code == 0, result.output
-            outputs.append(f"Namespace {box(first)['metadata']['name']} is deleted with its data" in result.output)
-        stage.made.append(permits.reaches(ref(VERSION, "ResourcePermit", name, permits.home), "Requested"))
-        return outputs
+    def extend(word):
+        words = ["extend", first["metadata"]["name"], "--duration", "1h", "--name", stage.name(word)]
+        result = CliRunner().invoke(main, ["permit", *words, "--kubeconfig", str(kubeconfig)])
+        stage.made.append(stage.read(ref(VERSION, "ResourcePermit", stage.name(word), permits.home)))
+        return result
 
-    assert extend(stage.name("same")) == [False, False]
-    wider = role | {"rules": [READ[0] | {"verbs": ["get", "list"]}]}
-    stage.edit(template, resources=[group(ref("v1", "Namespace", "box-{{ request.name }}"), wider)])
+    assert extend("same").exit_code == 0
+    wider = group(role | {"rules": [READ[0] | {"verbs": ["get", "list"]}]})
+    edits = {"conflict": {"resources": [data, wider]}, "removed": {"resources": [group(role)]}, "skipped": {"maxDuration": "8h"}}
+    stage.edit(template, **edits[change])
     stage.ready(template)
-    assert extend(stage.name("changed")) == [True, True]
+    result, refused = extend("changed"), stage.made[-1]
+    assert result.exit_code == 1, result.output
+    assert f"{box(first)['metadata']['name']} at {first['status']['active']['until']}" in result.output
+    assert "save the data before then, and request a new permit afterwards" in result.output
+
+    permits.patch(refused, phase="Retrying").expect(200)
+    permits.reaches(refused, "Failed")
+    pass_time(manager, minutes=61)
+    ends(permits, first)
+    given(permits, template)
 
 
 def book(permits, manager, template, **delay):

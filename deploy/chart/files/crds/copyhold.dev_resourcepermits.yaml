@@ -936,8 +936,8 @@ spec:
                     description: For a follow-up, the value of `request.name` in the template.
                     type: string
                   replaces:
-                    description: The objects with data that the follow-up does not continue. They are deleted when the extended
-                      permit ends.
+                    description: The objects with data that the follow-up does not continue. It fails, and the extended permit
+                      deletes them at its end.
                     type: array
                     items:
                       type: string
