@@ -223,6 +223,8 @@ class Review(_Wide):
     """The approvals so far. The permit becomes Approved when it has the required number."""
     required: int | None = None
     """The required number of approvals, if it differs from the snapshot's: the template was changed, or `autoIf` approved."""
+    template_digest: str | None = None
+    """SHA-256 of the template's `resources` and `approvals` at the request. A change before the approval ends the permit."""
 
 
 class PermitFailure(_Wide):

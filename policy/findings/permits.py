@@ -14,7 +14,7 @@ from policy.kube.timestamps import parse_time
 from policy.permits.audit.excess import REMAINS, WIDENED, excess_of
 from policy.permits.exceptions.recognition import overrides_of
 from policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, active_of, ending
-from policy.permits.reasons import REQUEST_AGAIN
+from policy.permits.reasons import REQUEST_AGAIN, TransitionReason
 
 REMAINS_URGENT = timedelta(days=1)
 """After this time, remaining objects are only a note. The search is not repeated, so their deletion cannot end the finding."""
@@ -93,6 +93,16 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
             detail=f"The requester's reason: {spec['reason']}" if spec.get("reason") else "",
             since=created,
             action=Action.REVIEW,
+        )
+    elif phase == Phase.APPROVED and ready.get("reason") == TransitionReason.TEMPLATE_CHANGED:
+        yield finding(
+            urgency=Urgency.NOTE,
+            reason=TransitionReason.TEMPLATE_CHANGED,
+            summary="The permit is approved, and keeps its snapshot of an earlier version of the template.",
+            remedy="End it with `copyhold permit expire` if it must not start.",
+            command=_command("show", permit),
+            action_command=_command("expire", permit),
+            since=created,
         )
     elif phase == Phase.ACTIVE and overridden:
         until = active_of(permit.status).get("until") or "it is ended"

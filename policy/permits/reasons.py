@@ -32,6 +32,7 @@ class TransitionReason(StrEnum):
     WITHDRAWN = "Withdrawn"  # the permit was deleted before its review ended
     RESTORED = "Restored"  # the permit is a copy of an earlier one
     EXTENDED_PERMIT_ENDED = "ExtendedPermitEnded"  # the permit in `spec.extends` was ended early
+    TEMPLATE_CHANGED = "TemplateChanged"  # the template's `resources` or `approvals` changed before the approval
     SIGNING_KEY_UNKNOWN = "SigningKeyUnknown"  # a key that signed the permit was replaced or lost
     DEADLINE_EXCEEDED = "DeadlineExceeded"  # no reviewer decided in time
     APPROVAL_LAPSED = "ApprovalLapsed"  # approved, and not activated in time

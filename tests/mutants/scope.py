@@ -90,6 +90,7 @@ SCOPE = {
     "policy.removal.left_data": "left_object left_digest kept_containers",
     # Who approves temporary access.
     "policy.permits.approval.approvals": "*",
+    "policy.permits.approval.template_edits": "template_digest with_* is_edited",
     # The end of temporary access.
     "policy.permits.phases.schedule": "*",
     "policy.permits.revocation.leftovers": "*",

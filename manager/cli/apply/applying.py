@@ -17,6 +17,7 @@ from manager.client.apply.change import ChangeSet, check_change, only_widens, pl
 from manager.client.apply.following import reconcile
 from manager.client.apply.roles import final_roles, narrow, needed_roles, wanted_roles
 from manager.client.apply.session import Forecast, Session
+from manager.client.apply.waiting_permits import waiting_permit_warnings
 from manager.client.inspect import plan_report
 from manager.dryrun.folder import Folder
 from manager.dryrun.manifests import Found
@@ -52,12 +53,13 @@ async def apply_objects(
         progress("planning")
         scope = None if options.skip_rbac else RoleScope(options.scope)
         change = await plan_change(session, found, scope, force=options.force, asks=not options.yes)
+        waiting = await waiting_permit_warnings(session, change.parents)
         final = change.roles.wanted
         if change.roles.live:
             planner = session.planner_for(change.parents, Folder(found))
             final = await final_roles(planner, change.parents, RoleScope(options.scope), change.forecast)
     _show_change(change, final, verbose=options.verbose)
-    warn([*retention_warnings(change.parents, session.planner.settings.permit_keep_for), *review(change.forecast)])
+    warn([*retention_warnings(change.parents, session.planner.settings.permit_keep_for), *waiting, *review(change.forecast)])
     if accepted is None and change.roles.wanted:
         for parent in (report.parent for report in change.forecast.unknown if report.parent.namespace):
             users = f"every user who can run Pods in namespace {parent.namespace} can use them"

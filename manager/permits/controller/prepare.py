@@ -11,17 +11,18 @@ from manager.permits.controller.context import Permits
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.build import Prepared, Stuck, prepare, recheck_snapshot
 from manager.permits.validation.permit import check_offered
-from manager.permits.validation.template import read_template
+from manager.permits.validation.template import present_spec, read_template
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.rendering.sources import Source
 from policy.kube.conditions import ready_of
 from policy.permits.approval.approvable import check_approvable
+from policy.permits.approval.template_edits import is_edited, with_template_digest
 from policy.permits.approval.terms import check_automatic
 from policy.permits.errors import Refused
 from policy.permits.phases import manager_steps
 from policy.permits.phases.extension import not_continued
 from policy.permits.phases.transition import Transition
-from policy.permits.reasons import NOT_APPROVABLE
+from policy.permits.reasons import NOT_APPROVABLE, TransitionReason
 from policy.permits.revocation.retention import with_default_retention
 
 CONDITIONS_NOT_MET = "ApprovalConditionsNotMet"
@@ -51,7 +52,7 @@ async def prepare_permit(
         return PrepareOutcome(
             manager_steps.block(status, stuck.reason, str(stuck), now), problem=stuck.problem, sources=stuck.sources
         )
-    snapshot = found.snapshot
+    snapshot, status = found.snapshot, with_template_digest(status, template["spec"])
     await secrets.keep(ctx.cluster, permits.namespace, parent.object, found.clear)
     if found.failure:
         return PrepareOutcome(*manager_steps.fail(status, Reason.DRY_RUN_FAILED, found.failure, now, snapshot))
@@ -68,6 +69,8 @@ async def retry(ctx: ReconcileContext, parent: Parent, permits: Permits, status:
     """Repeat the dry run of the stored snapshot. After a failed activation, keep the approval and activate again."""
     if status["failure"]["stage"] == "Activation":
         return PrepareOutcome(*manager_steps.retry(status, now))
+    if is_edited(status, await present_spec(permits.template_of, parent.object)):
+        return PrepareOutcome(*manager_steps.expire(status, TransitionReason.TEMPLATE_CHANGED, now))
     try:
         clear = await secrets.read(ctx.cluster, permits.namespace, parent.object)
     except Blocked as problem:

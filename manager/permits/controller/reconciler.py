@@ -35,6 +35,7 @@ from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.storage.inventory import without_inventory
 from manager.transport.client import URGENT
 from policy.kube.timestamps import format_time, parse_time
+from policy.permits.approval.template_edits import is_edited
 from policy.permits.audit.trail import append, end_entry, head
 from policy.permits.phases import annotation, manager_steps
 from policy.permits.phases.conditions import CLOSING, KEPT_DENIAL, with_ready
@@ -235,8 +236,10 @@ class _Reconcile:
         return False
 
     async def _await_review_or_start(self, found: Due, now: datetime) -> bool:
-        """Wait for the review or the start, and report whether the template still allows it."""
+        """Wait for the review or the start, and report whether the template still allows it. An edit ends a request."""
         present = await offered_spec(self.ctx, self.state.parent, self.permits)
+        if found.action is Action.AWAIT_REVIEW and is_edited(self.status, present):
+            return await self._expire(Due(Action.EXPIRE, None, TransitionReason.TEMPLATE_CHANGED), now)
         # The conditions are CEL written by a tenant and may be slow, so they run in a thread.
         await self._write(await asyncio.to_thread(while_waiting, self.permit | {"status": self.status}, present, now))
         self._requeue_at(found.at)

@@ -11,6 +11,7 @@
 | Requested, Pending | Approved | reviewer | this is the last required approval | ApprovedBy<Type> |
 | Requested, Pending | Denied | reviewer | | DeniedByReviewer |
 | Requested, Pending, Failed (NotApprovable) | Expired | controller | the deadline is reached | DeadlineExceeded |
+| Requested, Pending, Retrying | Expired | controller | the template is edited before the approval | TemplateChanged |
 | Approved | Approved | controller | before the first write, to fix `from` and `until` | ActivationBegun |
 | Approved | Active | controller | every target is applied | ActivatedBySystem |
 | Approved | Failed (Activation) | controller | the requester or a target fails; targets are revoked | that of the failure |

@@ -10,6 +10,7 @@ from policy.kube.conditions import cut
 from policy.kube.timestamps import format_time, later, parse_time
 from policy.permits import reasons
 from policy.permits.approval.actors import SYSTEM, requester_of
+from policy.permits.approval.template_edits import with_review
 from policy.permits.audit.period import period_of
 from policy.permits.phases import restore
 from policy.permits.phases.conditions import PRUNED, READY_BY_PHASE, enter_phase, with_ready
@@ -130,7 +131,7 @@ def expire(status: Manifest, reason: str, now: datetime, message: str = "", *, a
     if phase_of(status) == Phase.EXPIRED:
         raise ValueError("the permit is Expired already")
     keep = (status.get("request") or {}).get("keepFor")
-    if reason == TransitionReason.SIGNING_KEY_UNKNOWN:
+    if reason in (TransitionReason.SIGNING_KEY_UNKNOWN, TransitionReason.TEMPLATE_CHANGED):
         keep = keep or KEEP_DENIED  # the requester must be able to read why, and an administrator to export the permit
     changed = status
     deleted = reason in (TransitionReason.DELETED, TransitionReason.WITHDRAWN)
@@ -160,6 +161,7 @@ _AUTO = "Auto Approved"
 _MESSAGES: dict[str, str] = {
     TransitionReason.RESTORED: restore.MESSAGE,
     TransitionReason.SIGNING_KEY_UNKNOWN: "a key that signed the permit was replaced, or is unknown: request a new permit",
+    TransitionReason.TEMPLATE_CHANGED: "spec.resources or spec.approvals of the template has changed: request a new permit",
     TransitionReason.EXTENDED_PERMIT_ENDED: "the permit in spec.extends was ended early: request a new permit instead",
 }
 
@@ -182,7 +184,7 @@ def _require_phase(status: Manifest, *phases: Phase | None) -> Phase | None:
 
 
 def _awaiting_review(status: Manifest, now: datetime) -> Manifest:
-    return enter_phase(status | {"review": {"verdict": "Pending"}}, Phase.REQUESTED, now)
+    return enter_phase(with_review(status, {"verdict": "Pending"}), Phase.REQUESTED, now)
 
 
 def _with_auto_approval(status: Manifest, now: datetime) -> Manifest:
@@ -190,7 +192,7 @@ def _with_auto_approval(status: Manifest, now: datetime) -> Manifest:
     digest = status["request"]["digest"]
     approval = {"reviewer": SYSTEM, "time": format_time(now), "digest": digest, "message": _AUTO}
     review = {"verdict": "Approved", "reviewer": SYSTEM, "message": _AUTO, "digest": digest, "approvals": [approval]}
-    return enter_phase(status | {"review": with_quorum(review, status["request"], 1)}, Phase.APPROVED, now)
+    return enter_phase(with_review(status, with_quorum(review, status["request"], 1)), Phase.APPROVED, now)
 
 
 def _duration_seconds(request: Manifest) -> float | None:

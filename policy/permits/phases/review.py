@@ -10,6 +10,7 @@ from policy.kube.timestamps import format_time
 from policy.permits import reasons
 from policy.permits.approval.actors import may_be_same, why_same
 from policy.permits.approval.approvals import required_approvals
+from policy.permits.approval.template_edits import is_edited, with_review
 from policy.permits.approval.terms import check_approval, check_comment, counting, quorum
 from policy.permits.errors import Refused
 from policy.permits.phases.conditions import enter_phase, with_ready
@@ -38,6 +39,9 @@ def approve(ask: UserRequest) -> StatusChange:
     end = deadline(ask.permit)
     if end is not None and ask.now >= end:
         raise Refused(409, f"cannot approve ResourcePermit: its approvals.deadline was {format_time(end)}: request a new permit")
+    if is_edited(ask.status, ask.present):  # the controller may not have ended the request yet
+        changed = f"spec.resources or spec.approvals of template {ask.status['request']['template']['name']} has changed"
+        raise Refused(409, f"cannot approve ResourcePermit: {changed}: ask the requester to request a new permit")
     _check_digest(ask)
     return _add_approval(ask, _apply_adjustments(ask))
 
@@ -83,7 +87,7 @@ def _add_approval(ask: UserRequest, status: Manifest) -> StatusChange:
         review["message"] = ask.wish.message
     step = Transition(Phase.APPROVED, ask.actor, reasons.approved_by(ask.actor), ask.wish.message)
     return StatusChange(
-        enter_phase(status | {"review": with_quorum(review, request, required)}, Phase.APPROVED, ask.now), step, cleared
+        enter_phase(with_review(status, with_quorum(review, request, required)), Phase.APPROVED, ask.now), step, cleared
     )
 
 
@@ -97,7 +101,7 @@ def _partial_approval(ask: UserRequest, status: Manifest, review: Manifest, coun
     """The message is stored only in the approval. In `review.message`, the next reviewer's patch would send it as their own."""
     message = f"{count}: {ask.wish.message}" if ask.wish.message else count
     step = Transition(Phase.REQUESTED, ask.actor, TransitionReason.APPROVAL_RECORDED, message)
-    return StatusChange(enter_phase(status | {"review": review}, Phase.REQUESTED, ask.now), step, count)
+    return StatusChange(enter_phase(with_review(status, review), Phase.REQUESTED, ask.now), step, count)
 
 
 def _approval(reviewer: Manifest, request: Manifest, now: datetime, message: str) -> Manifest:

@@ -1,6 +1,6 @@
 """The status of a permit that waits for its review or its start, after its template has changed (`approval.terms`).
 
-This is not a transition, so an edit that is reverted in time does not affect the permit.
+This is not a transition, so it ends when the edit is reverted. `approval.template_edits` has the edits that end a request.
 """
 
 from collections.abc import Iterator
@@ -9,11 +9,12 @@ from datetime import datetime
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from policy.permits.approval.approvable import count_eligible, unmeetable
+from policy.permits.approval.template_edits import is_edited, with_template_digest
 from policy.permits.approval.terms import check_limits, counting, objection, quorum
 from policy.permits.errors import Refused
 from policy.permits.phases.conditions import READY_BY_PHASE, with_ready
 from policy.permits.phases.review import with_quorum
-from policy.permits.reasons import APPROVAL_INVALID, NOT_APPROVABLE
+from policy.permits.reasons import APPROVAL_INVALID, NOT_APPROVABLE, TransitionReason
 
 
 def while_waiting(permit: Manifest, present: Manifest | str, now: datetime) -> Manifest:
@@ -22,11 +23,16 @@ def while_waiting(permit: Manifest, present: Manifest | str, now: datetime) -> M
     request, ready = status["request"], READY_BY_PHASE[phase]
     template, reason = request["template"]["name"], APPROVAL_INVALID if phase is Phase.APPROVED else NOT_APPROVABLE
     if isinstance(present, str):
-        problem = present
-    elif phase is Phase.APPROVED:
+        return with_ready(status, now, "False", reason, present)
+    status = with_template_digest(status, present)
+    if phase is Phase.APPROVED:
+        outcome = "returns to review"
+        if is_edited(status, present):
+            kept = f"template {template} was changed after the approval, and the permit keeps its earlier snapshot"
+            outcome, ready = "ends", ("True", TransitionReason.TEMPLATE_CHANGED, kept)
         if problem := objection(permit, present):
             problem = (
-                f"template {template} was changed, so the permit returns to review at its start; to start on time, request a "
+                f"template {template} was changed, so the permit {outcome} at its start; to start on time, request a "
                 f"new permit. The approval is no longer valid: {problem}"
             )
     else:

@@ -124,7 +124,7 @@ def test_waiting_request_reports_whether_it_can_be_approved(frozen: Manifest, pr
     status = while_waiting(permit(requested(snapshot(frozen))), present, NOW)
     assert (status["phase"], ready_of(status)["reason"]) == ("Requested", "Succeeded" if approvable else "NotApprovable")
     assert ready_of(while_waiting(permit(status), {"approvals": frozen}, NOW))["status"] == "True"
-    assert approve(status, SUE, {"approvals": frozen})["phase"] == "Approved"
+    assert approve(status | {"review": {"verdict": "Pending"}}, SUE, {"approvals": frozen})["phase"] == "Approved"
 
 
 @pytest.mark.parametrize(

@@ -2,12 +2,14 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import yaml
 from click.testing import CliRunner, Result
 
 from manager.cli.commands import main
+from policy.kube.timestamps import format_time
 from tests.realserver.access import Access
 from tests.support.api import Manifest, eventually, ref
 from tests.support.permits import Permits, role_binding
@@ -117,6 +119,24 @@ def template_in_use(desk: Desk) -> None:
     desk.grant()
 
 
+def template_edited(desk: Desk) -> None:
+    """The file changes the approval rules while one request waits for its review, and one for its start."""
+    permits, name = desk.permits, desk.template["metadata"]["name"]
+    start = format_time(datetime.now(UTC) + timedelta(hours=2))
+    waiting, booked = permits.asked(desk.template), permits.approve(permits.asked(desk.template, startTime=start))
+    spec = desk.template["spec"] | {"approvals": {"deadline": "9h"}}
+    output = desk.run(
+        f"apply -f {desk.file(ref(VERSION, desk.template['kind'], name) | {'spec': spec})} --skip-rbac --yes"
+    ).output
+    assert f"{waiting['metadata']['name']} is not approved yet, so this change ends it" in output, output
+    permits.reaches(waiting, "Expired")
+    eventually(lambda: "keeps its snapshot" in desk.run(f"status -n {permits.home}").output)
+    permits.reaches(booked, "Approved")
+    desk.follow(next(line for line in output.splitlines() if booked["metadata"]["name"] in line), None)
+    permits.ended(booked)
+    desk.grant()
+
+
 def roles_of_a_permit(desk: Desk) -> None:
     """The file has the permit without its template."""
     line = f"rbac -f {desk.file(desk.request())}"
@@ -131,5 +151,6 @@ PERMIT_ROWS: dict[str, Callable[[Desk], None]] = {
     "can add to metadata.ownerReferences: remove the new entry": owned_by_another,
     "To end the permit, run: copyhold permit expire ": deleted_target,
     "wait for its end, or run `copyhold permit expire ": template_in_use,
+    "keeps its earlier snapshot: to end it, run `copyhold permit expire ": template_edited,
     "add its file with -f, or use --context": roles_of_a_permit,
 }

@@ -165,8 +165,8 @@ def test_condition_keeps_an_existing_target_unchanged(permits: Permits, everywhe
     template = offer("conditional", *groups, keepFor="1h")
     asked = permits.asked(template)
     assert [row["verb"] for row in asked["status"]["preview"]] == ["Skip", "Create"]
-    stage.edit(template, resources=[config_map(each["targets"][0]["metadata"]["name"], permits.home) for each in groups])
     permits.approve(asked)
+    stage.edit(template, resources=[config_map(each["targets"][0]["metadata"]["name"], permits.home) for each in groups])
     live = permits.reaches(asked, "Active")
     assert [each["policy"]["condition"] for each in live["status"]["request"]["resources"]] == ["object == null"] * 2
     assert stage.read(target(permits, "absent"))["data"] == {"for": asked["metadata"]["name"]}

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
+from unittest.mock import ANY
 
 import pytest
 
@@ -121,7 +122,7 @@ def test_change_after_the_approval_requires_a_new_review(scene: Scene, change: C
     scene.reach()
     back = permits.reaches(permit, "Requested")
     assert back["status"]["transitions"][-1]["reason"] == SENT_BACK[change]
-    assert back["status"]["review"] == {"verdict": "Pending"}
+    assert back["status"]["review"] == {"verdict": "Pending", "templateDigest": ANY}
     absent(permits, given(permits))
     if SENT_BACK[change] == "GrantsChanged":
         assert back["status"]["request"]["digest"] != seen

@@ -104,19 +104,29 @@ def test_a_requester_may_have_the_permission_by_a_group_or_as_an_administrator(t
         team.asked(team.template(group[:6], OWN, approvals={"auto": True}), "Active", by=stage.name("dana"), groups=(group,))
 
 
-def test_replaced_approver_cannot_approve_and_the_request_reports_it(team: Permits) -> None:
-    team.stage.manager(permits=True)
+def test_a_request_ends_when_its_approvers_are_replaced_while_the_controller_is_down(team: Permits) -> None:
+    manager = team.stage.manager(permits=True)
     carol, template = team.bound("carol", REVIEWER), team.template(approvals={"approvers": users(team.bob)})
     permit = team.asked(template)
+    manager.stop()
     edit(team, template, approvals={"approvers": users(carol)})
-    assert "is not permitted to approve" in team.patch(permit, phase="Approved").expect(403).message
-    assert "request a new permit" in team.patch(permit, by=carol, phase="Approved").expect(403).message
-    assert "request a new permit" in reports(team, permit, "NotApprovable")
+    for reviewer in (team.bob, carol):
+        assert "request a new permit" in team.patch(permit, by=reviewer, phase="Approved").expect(409).message
+    manager.start()
+    ended = team.reaches(permit, "Expired")
+    assert (last(ended), check(ended, public_keys(team))) == (("TemplateChanged", "copyhold"), [])
     team.stage.ready(template)
-    assert team.approve(team.asked(template), by=carol)["status"]["phase"] == "Approved"
-    edit(team, template, approvals={"approvers": users(team.bob, carol)})
-    reports(team, permit, "Succeeded")
-    assert team.approve(permit)["status"]["phase"] == "Approved"
+    team.reaches(team.approve(team.asked(template), by=carol), "Active")
+
+
+def test_a_retry_does_not_approve_the_snapshot_of_an_earlier_template(team: Permits) -> None:
+    team.stage.manager(permits=True)
+    taken, template = team.stage.create(target(team)), team.template(approvals={"auto": True})
+    permit = team.asked(template, "Failed")
+    edit(team, template, resources=[OWN])
+    team.stage.delete(taken)
+    team.patch(permit, phase="Retrying").expect(200)
+    assert last(team.reaches(permit, "Expired")) == ("TemplateChanged", "copyhold")
 
 
 @pytest.mark.e2e
@@ -135,23 +145,22 @@ def test_waiting_request_reports_that_its_template_is_no_longer_offered(team: Pe
 
 
 @pytest.mark.e2e
-def test_a_waiting_request_needs_the_present_quorum_and_maximum(team: Permits) -> None:
+def test_a_waiting_request_needs_the_present_maximum(team: Permits) -> None:
     team.stage.manager(permits=True)
-    carol, template = team.bound("carol", LOCAL_REVIEWER), team.template(maxDuration="8h")
+    carol, template = team.bound("carol", LOCAL_REVIEWER), team.template(maxDuration="8h", approvals={"required": 2})
     permit = team.asked(template)
-    other = [{"targets": [ref("v1", "ConfigMap", "other")]}]
-    edit(team, template, approvals={"required": 2}, maxDuration="1h", resources=other)
+    edit(team, template, maxDuration="1h")
     assert "--duration 1h" in annotate(team, permit, carol, "Approved").expect(422).message
     annotate(team, permit, carol, {"phase": "Approved", "request": {"duration": "1h"}}).expect(200)
     waiting = team.stage.becomes(permit, lambda live: last(live) == ("ApprovalRecorded", carol))
-    assert (waiting["status"]["phase"], waiting["status"]["review"]["required"]) == ("Requested", 2)
+    assert waiting["status"]["phase"] == "Requested"
     team.approve(permit)
     assert check(team.reaches(permit, "Active"), public_keys(team)) == []
     team.stage.read(target(team))
 
 
 @pytest.mark.e2e
-def test_approval_by_a_removed_approver_blocks_no_other_approval(team: Permits) -> None:
+def test_a_pending_approval_does_not_save_a_request_whose_template_was_edited(team: Permits) -> None:
     """The approver is removed after the webhook has signed the annotation, and before the controller performs it."""
     manager = team.stage.manager(permits=True)
     carol, dave = (team.bound(word, LOCAL_REVIEWER) for word in ("carol", "dave"))
@@ -162,22 +171,30 @@ def test_approval_by_a_removed_approver_blocks_no_other_approval(team: Permits) 
     assert "still pending" in annotate(team, permit, dave, "Approved").expect(409).message
     edit(team, template, approvals={"approvers": users(dave)})
     manager.start()
-    annotate(team, permit, dave, "Approved").expect(200)
-    assert team.reaches(permit, "Active")["status"]["review"]["reviewer"]["name"] == dave
+    assert last(team.reaches(permit, "Expired")) == ("TemplateChanged", "copyhold")
 
 
-def test_a_booked_permit_returns_to_review_if_its_approver_was_removed(team: Permits) -> None:
+def test_a_booked_permit_ends_at_its_start_if_its_approver_was_removed(team: Permits) -> None:
     manager = team.stage.manager(permits=True)
     carol = team.bound("carol", REVIEWER)
     template = team.template(approvals={"approvers": users(team.bob, carol)})
     permit = team.approve(team.asked(template, startTime=later(manager, hours=2)))
     edit(team, template, approvals={"approvers": users(carol)})
-    assert "returns to review at its start" in reports(team, permit, "ApprovalInvalid")
+    assert "ends at its start" in reports(team, permit, "ApprovalInvalid")
     pass_time(manager, hours=3)
-    assert last(team.reaches(permit, "Requested")) == ("ApprovalRulesChanged", "copyhold")
+    assert last(team.reaches(permit, "Expired")) == ("TemplateChanged", "copyhold")
     team.stage.api.get(target(team)).expect(404)
-    team.approve(permit, by=carol)
+
+
+def test_a_booked_permit_starts_with_its_snapshot_after_an_edit_of_the_resources(team: Permits) -> None:
+    manager = team.stage.manager(permits=True)
+    template = team.template()
+    permit = team.approve(team.asked(template, startTime=later(manager, hours=2)))
+    edit(team, template, resources=[OWN])
+    reports(team, permit, "TemplateChanged")
+    pass_time(manager, hours=3)
     assert check(team.reaches(permit, "Active"), public_keys(team)) == []
+    team.stage.read(target(team))
 
 
 @pytest.mark.e2e

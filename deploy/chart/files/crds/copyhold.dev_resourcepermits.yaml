@@ -1235,6 +1235,10 @@ spec:
                       or `autoIf` approved.'
                     type: integer
                     format: int64
+                  templateDigest:
+                    description: SHA-256 of the template's `resources` and `approvals` at the request. A change before the
+                      approval ends the permit.
+                    type: string
               failure:
                 description: Why the permit failed.
                 type: object

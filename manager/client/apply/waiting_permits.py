@@ -1,0 +1,26 @@
+"""Warns of the permits that have not started when `copyhold apply` changes their template."""
+
+from collections.abc import Sequence
+
+from apis.copyhold.resourcepermit import KIND
+from apis.kind import Parent
+from apis.problems import Problem
+from manager.client.apply.session import Session
+from manager.client.inspect.gathering import objects_of
+from policy.permits.approval.template_edits import edit_warnings, template_digest
+
+
+async def waiting_permit_warnings(session: Session, parents: Sequence[Parent]) -> list[str]:
+    """One warning for each request that the change ends, and for each booking that keeps its snapshot."""
+    warnings: list[str] = []
+    for template in (each for each in parents if each.kind.lower is None):
+        live = await session.read(template)
+        if live is None or template_digest(live.object["spec"]) == template_digest(template.object["spec"]):
+            continue
+        try:
+            permits = await objects_of(session.planner_for([template]).reader, KIND)
+        except Problem as problem:
+            warnings.append(f"{template}: cannot check which of its permits have not started: {problem}")
+        else:
+            warnings += edit_warnings(template, (Parent(KIND, each) for each in permits))
+    return warnings
