@@ -1,0 +1,81 @@
+"""Generates and performs histories, and checks the invariants after each step."""
+
+from dataclasses import dataclass
+from random import Random
+
+from tests.model.access import chart, manifests
+from tests.model.access.invariants import INVARIANTS
+from tests.model.access.site import site
+from tests.model.access.steps import REQUESTERS, STEPS, TEMPLATES
+from tests.model.access.world import World
+from tests.model.steps import parse
+from tests.support.api import eventually
+
+PLOTS = (
+    "apply deny; copy; source deny open; source web open",
+    "apply items; item deny open; apply deny; item web open",
+    "apply shop-editor; sweep blog-admin; apply shop-admin",
+    "offer edit; request {user} offer; offer view git; approve",
+    "request {user} {template}; approve; finalize {user}; wait 70",
+    "request {user} {template}; approve; extend {user} {template}; approve; wait 70",
+    "request {user} sandbox; approve; allow b; join {user}; extend {user} sandbox; approve; wait 70",
+)
+"""Random steps alone would seldom get as far as an Active follow-up."""
+
+RETRIES = (2, 8, 30, 65)
+"""The jumps, in seconds, after which a violation must have ended."""
+
+
+@dataclass
+class Failure:
+    """The violations, and the history up to the step after which they were found."""
+
+    rule: str
+    history: list
+    log: str
+
+
+def generate(seed, plots=3, extra=12):
+    """Some plots that are interleaved with each other, and with random steps."""
+    random = Random(seed)
+    texts = [
+        each.format(user=random.choice(REQUESTERS), template=random.choice(TEMPLATES)) for each in random.sample(PLOTS, plots)
+    ]
+    threads = [parse(text) for text in texts]
+    threads.append([((name, *map(random.choice, STEPS[name][1])),) for name in random.choices(list(STEPS), k=extra)])
+    turns = [thread for thread in threads for _ in thread]
+    random.shuffle(turns)
+    return [thread.pop(0) for thread in turns]
+
+
+def play(server, folder, history, *, strict=False):
+    """Perform a history on a new cluster. Returns a Failure or None. Only with `strict` is a known fault a failure."""
+    history = [burst for burst in history if burst]
+    with site(server, folder) as here:
+        world, has_defaults = World(), history[:1] == [(("defaults",),)]
+        here.upgrade(chart.defaults() if has_defaults else chart.stored())
+        here.put(*manifests.templates())
+        here.settle()
+        for at, ((name, *arguments),) in list(enumerate(history))[has_defaults:]:
+            STEPS[name][0](here, world, *arguments)
+            if found := _lasting(here, world, strict):
+                return Failure("\n".join(f"invariant {each}" for each in found), history[: at + 1], "\n".join(here.log))
+    return None
+
+
+def _lasting(here, world, strict):
+    def violations():
+        found = (each for invariant in INVARIANTS for each in invariant(here, world))
+        return [each for each in found if strict or not each.startswith(tuple(world.tolerated))]
+
+    for seconds in RETRIES:
+        here.settle(seconds)
+        if not (found := violations()):
+            return []
+    if here.access.programs:  # the real authorizer may lag
+        try:
+            eventually(lambda: not violations(), timeout=3)
+        except AssertionError:
+            return found
+        return []
+    return found

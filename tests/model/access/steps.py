@@ -1,0 +1,224 @@
+"""The steps of a history. Any step is possible at any time, and Copyhold or the API server may refuse it.
+
+To add a step, write a function and list the values of its arguments in `@step`. The generator then uses it.
+"""
+
+import json
+
+from tests.model.access import chart, manifests
+from tests.model.access.invariants import claims, phase, read_permit
+from tests.model.access.manifests import CLOSED, OPEN, REVIEWER, RUNNER, TEMPLATE, USERS, labelled
+from tests.model.access.site import ADMINISTRATOR
+from tests.model.access.world import DURATION, Permit
+from tests.support.api import ref
+from tests.support.manifests import manifests_in
+from tests.support.stage import RBAC, VERSION, config_map
+from tests.support.timeouts import scaled
+
+STEPS = {}
+"""The function of each step, and the values of each of its arguments."""
+
+YES = f"--yes --timeout {scaled(10):.0f}"
+NAMES, REQUESTERS, TEMPLATES = ("deny", "web"), ("blog-editor", "shop-editor"), ("sandbox", "offer", "emergency")
+UNBOUND = f"4: {TEMPLATE} {{}} is Ready, but its ServiceAccount may not"
+
+
+def step(*values):
+    """Register a step under the name of its function."""
+
+    def register(function):
+        STEPS[function.__name__] = function, values
+        return function
+
+    return register
+
+
+# The administrator.
+
+
+@step()
+def harden(site, world):
+    """Upgrade to the production values. A history has them from the start, unless it begins with `defaults`."""
+    site.upgrade(chart.stored())
+
+
+@step(tuple(manifests.GROUPS), ("own", "own", "own", "tools/runner", f"shop/{RUNNER}"))
+def apply(site, world, word, account="own"):
+    site.run(ADMINISTRATOR, f"apply -f - {YES}", json.dumps(manifests.platform_parent(word, account.removeprefix("own"))))
+
+
+@step(("own", "own", f"shop/{RUNNER}"))
+def copy(site, world, account="own"):
+    named = "" if account == "own" else f"--service-account {account}"
+    site.run(ADMINISTRATOR, f"copy networkpolicy -n shop --from-selector share=all --to blog --name copy {named} {YES}")
+
+
+@step(("gtr/deny", "gtr/copy", "gtr/items", "gtr/viewers", "grpt/offer"))
+def delete(site, world, name):
+    site.run(ADMINISTRATOR, f"delete {name} {YES}")
+
+
+@step(("view", "edit", "admin"), ("command", "git"))
+def offer(site, world, role, tool="command"):
+    """With `git`, a tool applies the exported manifests, and prunes nothing."""
+    users = ",".join(f"user:{user}" for user in REQUESTERS)
+    command = f"permit offer {role} -n shop --to {users} --approvers user:{REVIEWER} --name offer --replace"
+    if tool == "git":
+        site.put(*manifests_in(site.run(ADMINISTRATOR, f"{command} --export").stdout))
+    else:
+        site.run(ADMINISTRATOR, f"{command} {YES}")
+    if template := site.read(ref(VERSION, TEMPLATE, "offer")):
+        world.offered = template["spec"]["resources"][0]["targets"][0]["roleRef"]["name"]
+
+
+@step(("first", "second"))
+def context(site, world, name):
+    """Edit the `context` of the template `sandbox`."""
+    site.put(manifests.sandbox(name))
+    world.context = name
+
+
+@step(("a", "b"))
+def allow(site, world, secret):
+    """Edit the ConfigMap in that context."""
+    site.put(manifests.allowance(world.context, secret))
+    world.allowed[world.context] = secret
+
+
+# The objects of the teams.
+
+
+@step(NAMES, ("open", "closed", "none"))
+def source(site, world, name, state):
+    """The editor of `shop` writes or deletes a source of `copy`."""
+    manifest = labelled(manifests.policy(name, OPEN if state == "open" else CLOSED, "shop"), {"share": "all"})
+    _write(site.as_("shop-editor"), manifest, state)
+
+
+@step(NAMES, ("open", "none"))
+def item(site, world, name, state):
+    """The editor of `shop` writes or deletes an item of the parent `items`."""
+    _write(site.as_("shop-editor"), labelled(config_map(name, namespace="shop"), {"item": "yes"}), state)
+
+
+@step(NAMES, ("open", "none"))
+def write(site, world, name, state):
+    """The editor of `blog` opens or deletes a NetworkPolicy there."""
+    _write(site.as_("blog-editor"), manifests.policy(name, OPEN, "blog"), state)
+
+
+@step(NAMES, (RUNNER, RUNNER, "settings"))
+def render(site, world, name, account=RUNNER):
+    """The admin of `blog` opens it with a TenantResource."""
+    site.run("blog-admin", f"apply -f - -n blog {YES}", json.dumps(manifests.tenant_parent(name, account)))
+
+
+@step(("shop-admin", "blog-admin"))
+def sweep(site, world, user):
+    """An admin deletes the RoleBindings that Copyhold or a command has created in the team's namespace."""
+    initial = {each["metadata"]["name"] for each in (*manifests.teams(), *manifests.templates())}
+    for binding in site.list(f"{RBAC}/v1", "RoleBinding", USERS[user][0]):
+        if binding["metadata"]["name"] not in initial:
+            site.as_(user).delete(binding).expect(200, 202, 403, 404)
+
+
+@step(("emergency", "sandbox"))
+def unbind(site, world, template):
+    """The admin of `shop` deletes the binding of a template's runner."""
+    site.as_("shop-admin").delete(manifests.runner_binding(template)).expect(200, 404)
+    world.tolerated.add(UNBOUND.format(template))
+    world.was_unbound |= template == "sandbox"
+
+
+@step(("emergency", "sandbox"))
+def rebind(site, world, template):
+    site.put(manifests.runner_binding(template))
+    world.tolerated.discard(UNBOUND.format(template))
+
+
+@step((*REQUESTERS, "shop-admin"))
+def finalize(site, world, user):
+    """A user adds a finalizer to the bindings of all permits."""
+    for binding in site.list(f"{RBAC}/v1", "RoleBinding", "shop"):
+        if any(each.name in binding["metadata"]["name"] for each in world.permits):
+            site.as_(user).merge_patch(binding, {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200, 403, 422)
+
+
+# Permits.
+
+
+@step(REQUESTERS)
+def join(site, world, user):
+    """A user joins a group that has no permissions."""
+    site.groups[user] = (*site.groups.get(user, ()), f"group{len(site.groups.get(user, ()))}")
+
+
+@step(REQUESTERS, TEMPLATES)
+def request(site, world, user, template):
+    """The model follows one chain of permits for each user and template."""
+    chain = (each for each in world.permits if (each.user, each.template) == (user, template))
+    if not any(phase(read_permit(site, each)) in ("Requested", "Approved", "Active") for each in chain):
+        _request(site, world, user, template, f"request {template} --global")
+
+
+@step(REQUESTERS, TEMPLATES)
+def extend(site, world, user, template):
+    """The follow-up has another reason."""
+    if before := world.latest(user, template):
+        _request(site, world, user, template, f"extend {before.name}", before)
+
+
+@step()
+def approve(site, world):
+    """The reviewer approves all waiting requests. An approval covers only the role that is offered at that time."""
+    for permit in world.permits:
+        if phase(live := read_permit(site, permit)) == "Requested" and _decide(site, live, "Approved"):
+            before = permit.extends
+            permit.end = max(site.seconds(), before.end if before else 0) + DURATION
+            if permit.template == "offer":
+                permit.grant = world.offered
+            if permit.template == "sandbox" and before and phase(read_permit(site, before)) == "Active":
+                permit.data = claims(site, permit.user)
+
+
+@step(REQUESTERS)
+def end(site, world, user):
+    """The reviewer ends all approved permits of a user."""
+    for permit in reversed(world.permits):
+        live = read_permit(site, permit)
+        if permit.user == user and phase(live) in ("Approved", "Active") and _decide(site, live, "Expired"):
+            permit.end = 0
+
+
+@step(("20", "70"))
+def wait(site, world, minutes):
+    """No jump skips the five minutes in which a follow-up overlaps its predecessor."""
+    site.settle(*[200] * (int(minutes) * 60 // 200))
+
+
+@step(("20", "70"))
+def outage(site, world, minutes):
+    """No controller runs for this time."""
+    waiting = (each for each in world.permits if each.data and phase(read_permit(site, each)) == "Approved")
+    world.tolerated |= {f"3: the follow-up {each.name} has not continued" for each in waiting}
+    site.replica.stop()
+    site.replica.clock.forward(minutes=int(minutes))
+    site.upgrade(site.values)
+
+
+def _write(api, manifest, state):
+    reply = api.delete(manifest) if state == "none" else api.apply(manifest, manager="kubectl", force=True)
+    reply.expect(200, 201, 403, 404)
+
+
+def _request(site, world, user, template, command, before=None):
+    name = f"permit{len(world.permits):02}"
+    site.run(user, f"permit {command} -n shop --name {name} --duration {DURATION}s --reason {name}")
+    if read_permit(site, permit := Permit(name, user, template, world.grant(template), before)):
+        world.permits.append(permit)
+
+
+def _decide(site, live, decision):
+    reply = site.as_(REVIEWER).merge_patch(live, {"status": {"phase": decision}}, subresource="status")
+    site.log.append(f"{decision} {live['metadata']['name']}: {reply.status} {reply.message}")
+    return reply.expect(200, 403, 409, 422).status == 200

@@ -1,0 +1,72 @@
+"""The four invariants of access hold after each step of an administrator and two teams, under the production values."""
+
+import os
+from functools import partial
+
+import pytest
+
+from tests.deploy.conftest import helm
+from tests.model.access import chart
+from tests.model.access.play import generate, play
+from tests.model.shrinking import VARIABLE, report, shrink
+from tests.model.steps import parse
+from tests.support.seed import FIRST_SEED, FULL
+
+__all__ = ["helm"]
+
+pytestmark = pytest.mark.usefixtures("shared_workers")
+
+SANDBOX = "request blog-editor sandbox; approve"
+FOLLOW_UP = "extend blog-editor sandbox; approve; wait 70"
+REGRESSIONS = {
+    "source_after_the_platform": "apply deny; copy; source deny open",
+    "item_before_the_platform": "apply items; item deny open; apply deny",
+    "changed_context": f"{SANDBOX}; allow b; {FOLLOW_UP}",
+    "joined_group": f"{SANDBOX}; join blog-editor; {FOLLOW_UP}",
+    "narrowed_offer": "offer edit; request blog-editor offer; offer view git; approve",
+    "finalizer": "request blog-editor emergency; approve; finalize blog-editor; unbind emergency; wait 70",
+    "overlooked_account": "defaults; apply shop-editor tools/runner; harden",
+    "runner_of_a_team": "apply quota shop/copyhold-runner",
+}
+KNOWN_FAULTS = {
+    "a_template_stays_ready_without_the_binding_of_its_runner": "unbind emergency",
+    "an_outage_at_the_start_of_a_follow_up_deletes_its_data": f"{SANDBOX}; extend blog-editor sandbox; approve; outage 70",
+}
+"""The other histories tolerate these faults. After a fix, move the history to `REGRESSIONS`, and remove its `tolerated` entry."""
+
+REPLAYED = {"history": os.environ[VARIABLE]} if VARIABLE in os.environ else REGRESSIONS
+
+
+def check(server, folder, history, *, shorten=False):
+    run = partial(play, server, folder)
+    if failure := run(history):
+        failure = shrink(failure, run, lambda steps: list(filter(None, steps))) if shorten else failure
+        print(failure.log)
+        pytest.fail(report(failure, "real" if server.programs else "embedded", tests="tests/model/access"), pytrace=False)
+
+
+def test_a_short_history_keeps_the_invariants(embedded, tmp_path):
+    check(embedded, tmp_path, generate(1, plots=1, extra=3))
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("name", REPLAYED)
+def test_a_replayed_history_keeps_the_invariants(server, tmp_path, name):
+    check(server, tmp_path, parse(REPLAYED[name]))
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + (40 if FULL else 8)))
+def test_a_generated_history_keeps_the_invariants(server, tmp_path, seed):
+    check(server, tmp_path, generate(seed), shorten=not server.programs)
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("name", KNOWN_FAULTS)
+def test_a_known_fault_still_breaks_an_invariant(embedded, tmp_path, name):
+    assert play(embedded, tmp_path, parse(KNOWN_FAULTS[name]), strict=True)
+
+
+@pytest.mark.e2e
+def test_the_stored_production_values_are_those_of_the_chart(helm):
+    assert chart.stored() == chart.rendered(helm), f"run `.venv/bin/python -m tests.model.access.chart {helm.program}`"
