@@ -56,8 +56,8 @@ class Sent:
 
     @property
     def writes(self) -> bool:
-        """True for anything but a read."""
-        return self.method not in READS
+        """True for anything but a read or an access review, which stores nothing."""
+        return self.method not in READS and not self.path.endswith("accessreviews")
 
 
 @dataclass(frozen=True)

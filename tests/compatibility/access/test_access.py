@@ -1,5 +1,7 @@
 """The items, the sharers and the `failSafe` of a release keep their effect. `record.py` in this folder writes `access.tar.xz`."""
 
+from dataclasses import replace
+
 import pytest
 
 from manager.app.inprocess import rest
@@ -64,7 +66,11 @@ def test_both_forms_of_inventory_have_items_and_sharers(recording, tmp_path):
 
 
 def test_an_upgrade_deletes_and_rewrites_nothing(shared):
-    assert shared.changed == []
+    """The records only learn which names an item has decided."""
+    assert [each for each in shared.changed if not each.startswith("TargetRecord ")] == []
+    (stored,) = (each for each in shared.opened.stored if each["kind"] == "TargetRecord")
+    live = inventory([shared.api.get(stored).expect(200).body], "sharded")
+    assert {key: replace(record, selected=False) for key, record in live.items()} == inventory([stored], "sharded")
     assert not shared.written(shared.opened.targets())
 
 

@@ -16,6 +16,7 @@ SOURCES = (
 COMMAND = re.compile(r" --[a-z]|`copyhold permit")
 NOT_FOR_THE_USER = (
     "could not check whether another permit",  # a warning of the webhook, which the console does not show
+    "--force-conflicts",  # a flag of Helm
     "--allow-service-account",  # the rest are flags of the controller
     "--platform",
     "--trusted-role",

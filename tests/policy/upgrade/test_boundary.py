@@ -25,6 +25,7 @@ EXCEPTIONS = {
     "manager/admission/trust.py": "an old replica removes the certificate",
     "policy/agenda/requests.py": "an old replica removes the field",
     "policy/inventory/shards.py": "where a new field is allowed",
+    "policy/permits/approval/template_edits.py": "where a new field is allowed",
     "policy/permits/permissions/widening.py": "the entry must verify",
     "policy/stakater/generated/stored.py": "where a new field is allowed",
     # Rules for all data, for which old data is one reason.

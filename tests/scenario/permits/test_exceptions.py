@@ -354,7 +354,7 @@ def test_a_replaced_value_of_another_client_returns_too(permits):
         pass_time(it.manager, minutes=5)
         ends(permits, first)
         expire(permits, second)
-        it.has(pods="10", secrets="5", services="30")
+        it.has(pods="10", secrets="5", services="3")  # the parent's value has a conflict, as without the permit
     assert versions("secrets") == ("5", "70", "5")
 
 
