@@ -67,6 +67,7 @@ class ReplicaScheduler:
             instances=self.instances,
             parent_of=self._parent_of,
             reaching=cache.reaching,
+            permits_in=cache.permits_in,
             records_of=others.of,
             check_create=partial(check_creation, self.cluster),
             refresh=self._refresh,

@@ -8,6 +8,7 @@ from apis.meta import Manifest, Ref, text_at
 from policy.kube.canonical import canonical
 from policy.kube.contents import is_generated, is_stateless
 from policy.kube.timestamps import parse_time
+from policy.permits.phases.schedule import Action, due
 from policy.permits.revocation.fail_safe import without_timer_references
 from policy.ssa.payload import Desired
 from policy.upgrade.follow_ups import are_linked_by_name
@@ -37,6 +38,12 @@ def extends(permit: Parent, other: Parent) -> bool:
     """Whether a permit is a follow-up of `other`, from the same version of the template."""
     is_named = (permit.namespace, text_at(permit.status, "request", "extends")) == (other.namespace, other.name)
     return is_named and _same_template(other, permit, "uid", "generation")
+
+
+def is_starting_follow_up(other: Parent, permit: Parent, now: datetime) -> bool:
+    """Whether `other` follows a permit, and is due but not Active yet, as after an outage of the controller."""
+    is_follow_up = text_at(other.status, "request", "extends") == permit.name and in_one_chain(other, permit)
+    return is_follow_up and due(other.object, now).action is Action.ACTIVATE
 
 
 def first_uid(permit: Parent) -> str:

@@ -5,12 +5,21 @@ from datetime import datetime
 
 from apis.intent import Deletion
 from apis.kind import Parent
-from apis.problems import Blocked
+from apis.problems import Blocked, Unavailable
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.layout import targets_of
 from manager.reconcile.planning.plan_context import PlanContext
 from policy.kube.contents import has_data, is_binding
-from policy.permits.succession import extends, in_one_chain, keeps_data, may_share, renders_equally, succeeds
+from policy.permits.phases.extension import data_keys
+from policy.permits.succession import (
+    extends,
+    in_one_chain,
+    is_starting_follow_up,
+    keeps_data,
+    may_share,
+    renders_equally,
+    succeeds,
+)
 from policy.plan.decide import Item
 from policy.plan.ownership.peers import Proof
 from policy.ssa.masking import is_secret
@@ -94,6 +103,10 @@ async def _with_successor(plan_ctx: PlanContext, permit: Parent, item: Item, now
         continues = succeeds(other, permit, now) or (has_data(item.record) and keeps_data(other, permit, now))
         if continues and await plan_ctx.created_by(hold.parent, item.key):
             return item.with_proof(Proof.SUCCESSOR, hold)
+    if item.live is not None and has_data(item.record) and not permit.deleting:
+        for other in plan_ctx.permits_in(permit.namespace):
+            if is_starting_follow_up(other, permit, now) and item.key in data_keys(other.status):
+                return replace(item, known=False, condition=Unavailable(f"its data waits for the follow-up {other.name}"))
     return await _with_adoption(plan_ctx, item) if permit.is_local and not is_binding(item.key) else item
 
 

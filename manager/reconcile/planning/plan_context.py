@@ -80,6 +80,7 @@ class PlanContext:
     parent_of: Callable[[str], Parent | None] = lambda _uid: None  # the newest known version of a parent
     limit: Callable[[Plan], Plan] = lambda plan: plan  # skips the new targets that exceed the limit of the parent's Tenant
     reaching: Callable[[set[str]], Iterable[Parent]] = lambda _namespaces: ()  # the parents with possible targets there
+    permits_in: Callable[[str], Iterable[Parent]] = lambda _namespace: ()
     records_of: Callable[[Parent], Awaitable[Mapping[Key, Record]]] | None = None  # the inventory of another parent
     check_create: Callable[..., Awaitable[None]] | None = None  # `Cluster.check_create`, if there is a server
     refresh: Refresh | None = None  # None if `tenancy` is not from a cache

@@ -199,8 +199,6 @@ def wait(site, world, minutes):
 @step(("20", "70"))
 def outage(site, world, minutes):
     """No controller runs for this time."""
-    waiting = (each for each in world.permits if each.data and phase(read_permit(site, each)) == "Approved")
-    world.tolerated |= {f"3: the follow-up {each.name} has not continued" for each in waiting}
     site.replica.stop()
     site.replica.clock.forward(minutes=int(minutes))
     site.upgrade(site.values)

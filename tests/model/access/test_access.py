@@ -23,6 +23,7 @@ REGRESSIONS = {
     "item_before_the_platform": "apply items; item deny open; apply deny",
     "changed_context": f"{SANDBOX}; allow b; {FOLLOW_UP}",
     "joined_group": f"{SANDBOX}; join blog-editor; {FOLLOW_UP}",
+    "outage_at_the_start_of_a_follow_up": f"{SANDBOX}; extend blog-editor sandbox; approve; outage 70",
     "narrowed_offer": "offer edit; request blog-editor offer; offer view git; approve",
     "finalizer": "request blog-editor emergency; approve; finalize blog-editor; unbind emergency; wait 70",
     "overlooked_account": "defaults; apply shop-editor tools/runner; harden",
@@ -30,7 +31,6 @@ REGRESSIONS = {
 }
 KNOWN_FAULTS = {
     "a_template_stays_ready_without_the_binding_of_its_runner": "unbind emergency",
-    "an_outage_at_the_start_of_a_follow_up_deletes_its_data": f"{SANDBOX}; extend blog-editor sandbox; approve; outage 70",
 }
 """The other histories tolerate these faults. After a fix, move the history to `REGRESSIONS`, and remove its `tolerated` entry."""
 
