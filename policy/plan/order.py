@@ -9,6 +9,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import SHARED
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
+from policy.plan.ownership.selected_names import added_by_selection
 from policy.ssa.payload import Desired, digest_of, merge, stands
 
 # Kinds that others depend on are applied first. The order within a rank does not matter.
@@ -168,6 +169,7 @@ def _merge_manifests(first: Desired, second: Desired) -> tuple[Manifest, str]:
     if first.digest == second.digest:
         return first.manifest, ""
     both, clash = merge(first.manifest, second.manifest)
+    clash = clash or added_by_selection(first, second)
     removed = next((path for path in (*first.nulls, *second.nulls) if stands(both, path)), None)
     return both, clash or (".".join(removed) if removed else "")
 

@@ -71,3 +71,14 @@ def test_of_two_selectors_the_first_keeps_the_object_until_it_is_deleted(stage):
     stage.ready(second)
     live = stage.read(teams.target)
     assert (live["metadata"]["uid"], holders(live)) == (uid, {manager_of(second)})
+
+
+@pytest.mark.e2e
+def test_a_source_adds_nothing_to_a_stated_target_of_the_same_parent(stage):
+    stage.manager(patience=0)
+    teams = Teams(stage, "selector")
+    stage.ready(parent := teams.create("baseline"))
+    stage.grant_for([teams.groups["copies"]])
+    stage.edit(parent, resources=[each | {"namespaceNames": {"include": [teams.blog]}} for each in teams.groups.values()])
+    shows(stage, parent, "Failed", "differ in spec.ingress")
+    assert stage.read(teams.target)["spec"] == CLOSED

@@ -19,7 +19,8 @@ NOT_TAKEN = (
 
 NOT_SHARED = (
     "another parent manages the object, and a target that a selector or an item names is never shared: "
-    "rename the target or its source, or remove that source or item from the selection"
+    "rename the target or its source, or remove that source or item from the selection; "
+    "any fields that it has applied stay until then"
 )
 
 EDITED = (

@@ -11,17 +11,27 @@ from apis.meta import Manifest
 from apis.record import Record
 from policy.plan.decision import Item
 from policy.plan.ownership.peers import Precedence, Proof
+from policy.ssa.agreement import differences
 from policy.ssa.fields import at
 from policy.ssa.ownership import Holding
+from policy.ssa.payload import Desired
 
 
 def is_selected(group: Group, manifest: Manifest, *, is_copy: bool) -> bool:
     """Whether a selector or an item can decide the name of a document. A name that the group states itself is fixed."""
-    if group.for_each is None and not (is_copy and any(not (query.name or query.copy_name) for query in group.copies)):
+    sources = group.copies if is_copy else group.context
+    if group.for_each is None and all(query.name or query.copy_name for query in sources):
         return False
     copies = (query.copy_name or query.name for query in group.copies)
     stated = copies if is_copy else (at(target, ("metadata", "name")) for target in group.targets)
     return at(manifest, ("metadata", "name")) not in stated
+
+
+def added_by_selection(first: Desired, second: Desired) -> str:
+    """The first path at which a selected rendering differs from a stated one with content, in the same parent. Otherwise ""."""
+    stated = second if first.selected else first
+    has_content = bool(stated.manifest.keys() - {"apiVersion", "kind", "metadata"})
+    return next(differences(first.manifest, second.manifest), "")[1:] if has_content and first.selected != second.selected else ""
 
 
 def creators_to_check(item: Item, parent: Parent) -> list[Holding]:

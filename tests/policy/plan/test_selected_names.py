@@ -18,6 +18,8 @@ LITERAL, TEMPLATED = ({"metadata": {"name": name}} for name in ("a", "{{ item.me
         pytest.param(Group("", copies=(RENAMED,)), True, False, id="a named copy"),
         pytest.param(Group("", copies=(ALL, NAMED)), True, False, id="a named source beside a selector"),
         pytest.param(Group("", copies=(ALL,), targets=(TEMPLATED,)), False, False, id="a target beside a selector"),
+        pytest.param(Group("", template="text", context=(ALL,)), False, True, id="a selector in the context"),
+        pytest.param(Group("", template="text", context=(NAMED,)), False, False, id="a name in the context"),
         pytest.param(Group("", targets=(LITERAL,), for_each=ALL), False, False, id="a literal name for an item"),
         pytest.param(Group("", targets=(TEMPLATED,), for_each=ALL), False, True, id="an expression for an item"),
         pytest.param(Group("", template="text", for_each=ALL), False, True, id="a template for an item"),
