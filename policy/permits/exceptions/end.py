@@ -95,7 +95,8 @@ def with_earlier_owners(item: Item, owner: Owner, found: Manifest) -> Manifest:
     returned = [field for field, value in values.items() if field in ending or value == stored_at(found, field)]
     stored = patched & {(*ANNOTATIONS, f"f:{OVERRIDDEN_PREFIX}{owner.parent}")}  # a parent has changed the record
 
-    rest = reduce(revoked, (*returned, *stored), [entry for entry in entries_of(found) if entry not in writers])
+    unowned = filter(is_entry, with_ancestors(field for field in returned if not record.earlier[field].owners))
+    rest = reduce(revoked, (*returned, *unowned, *stored), [entry for entry in entries_of(found) if entry not in writers])
     entries = granted([*writers, *rest], own_entry(owner.manager, version), as_tree(stored))
     for field in returned:
         for identity in map(identity_of, record.earlier[field].owners):
@@ -111,6 +112,6 @@ def removal_patch(item: Item, owner: Owner, found: Manifest) -> list[Manifest] |
     record = records_of(found).get(owner.manager)
     if record is None or record.version != found["apiVersion"]:
         return None
-    marks = [{"op": "remove", "path": pointer(path)} for path in own_marks(found["metadata"], owner.parent)]
+    keys = [{"op": "remove", "path": pointer(path)} for path in own_marks(found["metadata"], owner.parent)]
     entries = [entry for entry in entries_of(found) if not is_own(entry, owner.manager)]
-    return pinned(found, [*marks, *differences(found, ended(item, owner, found)), *replacing(found, entries)])
+    return pinned(found, [*keys, *differences(found, ended(item, owner, found)), *replacing(found, entries)])

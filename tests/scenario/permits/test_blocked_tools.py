@@ -16,7 +16,7 @@ def annotated(target, annotations):
     return target | {"metadata": target["metadata"] | {"annotations": annotations}}
 
 
-@pytest.mark.e2e(but="argocd-controller")
+@pytest.mark.e2e(but="argocd-controller-Argo CD")
 @pytest.mark.parametrize(("manager", "tool"), [("argocd-controller", "Argo CD"), ("kustomize-controller", "Flux")])
 def test_a_protected_exception_on_a_value_from_git_fails_and_the_remedies_work(permits, manager, tool):
     permits.stage.api.apply(quota(permits.home, pods="10"), manager=manager).expect(201)
