@@ -53,7 +53,9 @@ def test_a_failure_is_reported_before_the_next_parent_starts(stage, served):
     it, tenant, parents = served
     stage.namespace("second", tenant, fails="yes")
     eventually(lambda: all(stage.read(parent)["status"]["size"] > 1 for parent in parents))
-    assert writes(it)[:5] == ["TargetRecord", "ConfigMap", "ConfigMap", "TargetRecord", "GlobalTenantResource"]
+    # The deletion of an earlier test's namespace can queue a report, which already sees that the selector now matches.
+    work = writes(it)[writes(it).index("TargetRecord") :]
+    assert work[:5] == ["TargetRecord", "ConfigMap", "ConfigMap", "TargetRecord", "GlobalTenantResource"]
 
 
 def test_a_restart_before_the_report_loses_no_target(stage, served):
