@@ -30,7 +30,7 @@ def left_findings(objects: Iterable[LeftObject], namespace: str, *, is_complete:
             summary=f"Its deletion has left {least}{counted(len(left), 'target')} behind, unlocked.",
             detail=some([str(each.key) for each in left], _LISTED),
             remedy=(
-                "To take them back, apply or sync the parent again."
+                "To take back those that were not edited, apply or sync the parent again."
                 f" To keep them without a parent, an administrator runs {releases}. To delete them with their data:"
             ),
             command=confirm_command(parent) + place,

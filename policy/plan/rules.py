@@ -6,9 +6,10 @@ from apis.intent import Deletion
 from apis.reasons import Reason
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.plan.decision import Decision, Item, Owner, Verb
-from policy.plan.messages.remedies import EDITED, NOT_SHARED, NOT_TAKEN, being_deleted, foreign, left_behind, of_tenant
+from policy.plan.messages.remedies import NOT_SHARED, NOT_TAKEN, being_deleted, edited, foreign, left_behind, of_tenant
 from policy.plan.ownership.precedence import evicts
 from policy.plan.ownership.provenance import deleted_parents, is_managed, restored_origin, was_created
+from policy.plan.ownership.relocking import accepting_annotations
 from policy.plan.writing.comparison import OLD_KEYS, compare, metadata_differs
 from policy.plan.writing.conflicts import repeated_conflict
 from policy.ssa.origin import LOCAL_TITLE
@@ -88,7 +89,7 @@ def refuse_local(item: Item, owner: Owner) -> Decision:
 
 def refuse_edited(item: Item, _owner: Owner) -> Decision:
     """Report the edit instead of protecting it."""
-    return _conflict(item, EDITED)
+    return _conflict(item, edited(item.key, accepting_annotations(item.key, _live(item))))
 
 
 def refuse_selected(item: Item, _owner: Owner) -> Decision:

@@ -6,6 +6,7 @@ from shlex import join
 
 from apis.kind import EVERY, parents
 from apis.meta import Key, Manifest, Ref
+from policy.kube.arguments import key_arguments
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.kube.contents import has_values, is_stateless
 from policy.plan.messages.failures import counted
@@ -22,17 +23,12 @@ NOTE_BYTES = 1024
 
 def release_command(key: Key) -> str:
     """The shell command that unlocks one target."""
-    return join(["copyhold", "release", *_arguments(key)])
+    return join(["copyhold", "release", *key_arguments(key)])
 
 
 def delete_command(key: Key) -> str:
     """The shell command that deletes one unlocked target."""
-    return join(["kubectl", "delete", *_arguments(key)])
-
-
-def _arguments(key: Key) -> list[str]:
-    kind = f"{key.kind}.{key.group}" if key.group else key.kind
-    return [kind, key.name, *(["--namespace", key.namespace] if key.namespace else [])]
+    return join(["kubectl", "delete", *key_arguments(key)])
 
 
 def describe(cause: str, keys: Sequence[Key], parent: str = "", *, deletable: bool = False) -> str:

@@ -135,6 +135,11 @@ class Desired:
         return tuple(f"{source}, for {item}" for source in self.sources) if item else self.sources
 
     @property
+    def is_copy(self) -> bool:
+        """Whether only `namespacedItems` render it."""
+        return all(".namespacedItems[" in source for source in self.sources)
+
+    @property
     def is_in_cycle(self) -> bool:
         """Whether its sources have fields that were merged from its group's output, while that group does not read it."""
         reader = self.as_source.place if self.as_source else ""

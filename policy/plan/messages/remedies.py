@@ -1,10 +1,12 @@
 """Chooses the advice for a conflict. It suggests only remedies that work for this target and parent, and that lose no data."""
 
 from collections.abc import Collection, Sequence
+from shlex import join
 
 from apis.instance_keys import OUTPUT_FINALIZER
 from apis.intent import Deletion
-from apis.meta import GROUP
+from apis.meta import GROUP, Key
+from policy.kube.arguments import key_arguments
 from policy.plan.messages.failures import some
 from policy.ssa.payload import Desired
 
@@ -23,10 +25,14 @@ NOT_SHARED = (
     "any fields that it has applied stay until then"
 )
 
-EDITED = (
-    "the object was edited while it was left behind, so it stays unlocked: undo the edit, delete the object with its data, "
-    "or, if you have read the object and accept all that was added, set policy.creation: Merge and policy.force: true"
-)
+
+def edited(key: Key, annotations: Sequence[str]) -> str:
+    """The message for an object that has changed since a deleted parent unlocked it."""
+    command = join(["kubectl", "annotate", *key_arguments(key), "--overwrite", *annotations])
+    return (
+        "the object was edited while it was left behind, so it stays unlocked: undo the edit, or delete the object with its "
+        f"data; to accept the edit, an administrator reads the object and runs `{command}`"
+    )
 
 
 def left_behind(parents: Collection[str], then: str) -> str:
@@ -54,15 +60,11 @@ def foreign(desired: Desired, *, disposable: bool, deleted: Collection[str] = ()
         remedy = "the item must name another Namespace"
     elif not disposable:
         remedy = ADOPT
-    elif may_be_orphan or deleted or _is_copy(desired):
+    elif may_be_orphan or deleted or desired.is_copy:
         remedy = TAKE
     else:
         remedy = f"{ADOPT}, and policy.force: true to overwrite its values"
     return left_behind(deleted, remedy) if deleted else f"the object exists and is not managed by this parent: {remedy}"
-
-
-def _is_copy(desired: Desired) -> bool:
-    return all(".namespacedItems[" in source for source in desired.sources)
 
 
 def of_tenant(titles: Sequence[str], *, may_take: bool) -> str:
@@ -81,7 +83,7 @@ def field_taken(desired: Desired, managers: Collection[str], *, permit: bool, lo
         remedy = "set the same value in both parents, or remove the field from one"
     elif desired.is_in_cycle:
         remedy = "delete the field from the object, or merge in one direction only: policy.force undoes no edit in a cycle"
-    elif _is_copy(desired):
+    elif desired.is_copy:
         remedy = force
     else:
         remedy = f"remove the field from the template, or {force}"

@@ -2,20 +2,20 @@
 
 from dataclasses import replace
 
-from apis.intent import Creation, Protection
-from apis.meta import TAKEN_FROM, Key, Manifest
+from apis.intent import Protection
+from apis.meta import ORIGIN_PREFIX, Key, Manifest
+from apis.problems import Problem
 from policy.plan.decision import Item
-from policy.ssa.origin import left_origin
+from policy.ssa.origin import LEFT, left_origin, origin_value
 from policy.ssa.orphaning import locked_digest
-from policy.ssa.ownership import Live, observe, pointer
+from policy.ssa.ownership import Live, observe
 
 
 def must_be_unedited(item: Item) -> bool:
-    """Whether the parent would apply and protect a whole object that has been unlocked. Merge and TakeOver accept any object."""
-    if item.live is None or item.desired is None or item.condition is not True or not _digests(item.key, item.live):
+    """Whether the parent would protect a whole object that has been unlocked."""
+    if item.live is None or item.desired is None or isinstance(item.condition, Problem) or not _digests(item.key, item.live):
         return False
-    policy = item.desired.policy
-    return policy.creation is Creation.OWNER and policy.protect and policy.protection is Protection.OBJECT
+    return item.desired.policy.protect and item.desired.policy.protection is Protection.OBJECT
 
 
 def with_edits(item: Item, found: Manifest) -> Item:
@@ -24,12 +24,21 @@ def with_edits(item: Item, found: Manifest) -> Item:
     return replace(item, live=live, is_edited=bool(_digests(item.key, live) - {locked_digest(found)}))
 
 
+def accepting_annotations(key: Key, live: Live) -> list[str]:
+    """The origins without their digests, as `KEY=VALUE`. Only an administrator may write them, and so accepts an edit."""
+    return [
+        f"{ORIGIN_PREFIX}{origin.parent}={origin_value(key, origin.title, LEFT, created=True)}"
+        for origin in live.origins
+        if origin.digest and origin.is_about(key)
+    ]
+
+
 def _digests(key: Key, live: Live) -> set[str]:
     return {origin.digest for origin in live.origins if origin.digest and origin.is_about(key)}
 
 
 def relocking_patch(item: Item, found: Manifest) -> list[Manifest]:
-    """The operations that remove further owner references, and make the parent report further content as after a takeover.
+    """The operations that remove further owner references.
 
     With an owner of their own, a user could have the garbage collector delete the protected object.
     """
@@ -39,11 +48,5 @@ def relocking_patch(item: Item, found: Manifest) -> list[Manifest]:
 
     rendered = {owner.get("uid") for owner in desired.manifest["metadata"].get("ownerReferences") or ()}
     owners = found["metadata"].get("ownerReferences") or []
-    operations: list[Manifest] = []
-    if (kept := [owner for owner in owners if owner["uid"] in rendered]) != owners:
-        operations.append({"op": "add", "path": "/metadata/ownerReferences", "value": kept})
-
-    editors = ",".join(writer.name for writer in live.writers if writer.content)
-    if editors and desired.policy.protection is Protection.OBJECT and not (desired.policy.condition or live.taken_from):
-        operations.append({"op": "add", "path": pointer(("metadata", "annotations", TAKEN_FROM)), "value": editors})
-    return operations
+    kept = [owner for owner in owners if owner["uid"] in rendered]
+    return [] if kept == owners else [{"op": "add", "path": "/metadata/ownerReferences", "value": kept}]

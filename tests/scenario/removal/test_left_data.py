@@ -1,11 +1,12 @@
 """With `--leave-unconfirmed-data`, a deleted parent waits for no user, and its data waits for the next parent."""
 
 import json
+import shlex
 
 import pytest
 from click.testing import CliRunner
 
-from apis.meta import LEFT_BEHIND, MANAGED, ORIGIN_PREFIX, PROTECTED, Ref
+from apis.meta import LEFT_BEHIND, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, PROTECTED, Ref
 from manager.cli.commands import main
 from manager.controller import gc
 from tests.scenario.apply.user import User
@@ -23,7 +24,7 @@ from tests.scenario.removal.manifests import (
     subjects,
 )
 from tests.support.api import eventually, ref
-from tests.support.ownership import hold_of
+from tests.support.ownership import hold_of, manager_of
 from tests.support.scenario.moves import ONCE, PASSWORD
 from tests.support.stage import config_map, group
 from tests.support.workloads import shows
@@ -69,7 +70,9 @@ def test_the_next_parent_of_that_name_takes_the_data_back(stage, user):
     stage.delete(parent)
     for each in (config_map("a", namespace=space), binding(namespace=space)):
         stage.api.get(each).expect(404)
-    editor(stage, space).merge_patch(password(space), {"metadata": {"labels": {"team": "shop"}}}).expect(200)
+    tenant = editor(stage, space)
+    for team in ("shop", None):
+        tenant.merge_patch(password(space), {"metadata": {"labels": {"team": team}}}).expect(200)
     (finding,) = listed(user, parent)
     assert finding["detail"] == f"PersistentVolumeClaim {space}/data, Secret {space}/db"
     assert listed(user, parent, name_of(parent)) == [finding]
@@ -152,11 +155,19 @@ def test_release_keeps_the_data_without_a_parent(stage, user):
 
 
 @pytest.mark.e2e
-@pytest.mark.essential
-@pytest.mark.parametrize("remedy", ["undo", "delete", "merge"])
-def test_an_edit_of_an_unlocked_target_is_not_protected_silently(stage, remedy):
-    stage.manager(**PRODUCTION)
-    forced = group(config_map("a", {"x": "1"}), binding("alice"), policy=CONFIRM | LOCKED | {"force": True})
+@pytest.mark.essential(only="accept-condition")
+@pytest.mark.parametrize(
+    ("remedy", "policy"),
+    [
+        pytest.param("undo", {}, id="undo-Owner"),
+        pytest.param("delete", {"creation": "TakeOver"}, id="delete-TakeOver"),
+        pytest.param("accept", {"creation": "Merge"}, id="accept-Merge"),
+        pytest.param("accept", ONCE, id="accept-condition"),
+    ],
+)
+def test_an_edit_of_an_unlocked_target_is_not_protected_silently(stage, remedy, policy):
+    manager = stage.manager(**PRODUCTION)
+    forced = group(config_map("a", {"x": "1"}), binding("alice"), policy=CONFIRM | LOCKED | {"force": True} | policy)
     parent, space, other = distribute(stage, forced, count=2)
     stage.delete(parent)
     stage.api.get(binding(namespace=space)).expect(404)
@@ -172,27 +183,29 @@ def test_an_edit_of_an_unlocked_target_is_not_protected_silently(stage, remedy):
         if not is_last:
             stage.delete(again)
 
+    forged = config_map("a", namespace=space)
+    forged["metadata"]["labels"] = {PARENT_PREFIX + again["metadata"]["uid"]: "created"}
+    tenant.apply(forged, manager=manager_of(again)).expect(200)
+    manager.restart()
+    manager.idle()
+    assert PROTECTED not in stage.read(target)["metadata"]["labels"]
+    tenant.apply(config_map("a", namespace=space), manager=manager_of(again)).expect(200)
+
     if remedy == "undo":
         tenant.merge_patch(target, {"data": {"y": None}}).expect(200)
     elif remedy == "delete":
         tenant.delete(target).expect(200)
     else:
-        again = stage.edit(again, resources=[forced | {"policy": forced["policy"] | {"creation": "Merge"}}])
+        message = shows(stage, again, "Failed", "kubectl annotate")["conditions"][0]["message"]
+        *words, annotation = shlex.split(message.split("`")[1])
+        assert words == ["kubectl", "annotate", "ConfigMap", "a", "--namespace", space, "--overwrite"]
+        accepted = {"metadata": {"annotations": dict([annotation.split("=", 1)])}}
+        tenant.merge_patch(target, accepted).expect(403, 422)
+        stage.api.merge_patch(target, accepted).expect(200)
     stage.ready(again)
     after = stage.read(target)
-    assert after["data"] == {"x": "1"} | ({"y": "2"} if remedy == "merge" else {})
+    assert after["data"] == {"x": "1"} | ({"y": "2"} if remedy == "accept" else {})
     assert (hold_of(after, again), after["metadata"]["labels"][PROTECTED]) == ("created", "true")
-
-
-@pytest.mark.e2e
-def test_a_parent_that_accepts_existing_objects_names_the_added_fields(stage):
-    stage.manager(**PRODUCTION)
-    merged = group(config_map("a", {"x": "1"}), policy=CONFIRM | LOCKED | {"creation": "Merge"})
-    parent, space = distribute(stage, merged)
-    stage.delete(parent)
-    editor(stage, space).merge_patch(config_map("a", namespace=space), {"data": {"y": "2"}}).expect(200)
-    again = for_tenant(stage, "owner", merged)
-    eventually(lambda: "(.data.y)" in str(stage.read(again).get("status")))
 
 
 @pytest.mark.e2e
