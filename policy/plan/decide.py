@@ -64,7 +64,7 @@ TABLE: Mapping[Relation, Row] = {
     Relation.JOINABLE:         Row(update,            update,          update,            skip,            forget),
     Relation.OFFERED:          Row(update,            update,          update,            join_metadata,   forget),
     Relation.OFFERED_BY_LOCAL: Row(take_over,         take_over,       take_over,         join_metadata,   forget),
-    Relation.EXCLUDED:         Row(refuse_selected,   adopt,           refuse_selected,   skip,            forget),
+    Relation.EXCLUDED:         Row(refuse_selected,   refuse_selected, refuse_selected,   skip,            forget),
     Relation.OF_SELECTOR:      Row(take_over,         adopt,           take_over,         skip,            forget),
     Relation.OF_LOCAL:         Row(refuse_local,      adopt,           take_over,         skip,            forget),
     Relation.OF_OTHER:         Row(refuse,            adopt,           refuse_takeover,   skip,            forget),

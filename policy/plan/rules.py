@@ -93,7 +93,7 @@ def refuse_edited(item: Item, _owner: Owner) -> Decision:
 
 
 def refuse_selected(item: Item, _owner: Owner) -> Decision:
-    """Report that the object cannot be shared. `creation: Merge` would let a tenant add fields to it."""
+    """Report that the object cannot be shared, because a tenant could add fields to it."""
     return _conflict(item, NOT_SHARED)
 
 

@@ -82,3 +82,39 @@ def test_a_source_adds_nothing_to_a_stated_target_of_the_same_parent(stage):
     stage.edit(parent, resources=[each | {"namespaceNames": {"include": [teams.blog]}} for each in teams.groups.values()])
     shows(stage, parent, "Failed", "differ in spec.ingress")
     assert stage.read(teams.target)["spec"] == CLOSED
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("first", ["copies", "baseline"])
+def test_a_selected_copy_is_merged_only_if_the_other_parent_allows_further_fields(stage, first):
+    stage.manager(patience=0)
+    teams = Teams(stage, "selector")
+    teams.groups["copies"] |= {"policy": {"creation": "Merge"}}
+    parents = {first: teams.create(first)}
+    stage.ready(parents[first])
+    parents |= {word: teams.create(word) for word in teams.groups.keys() - {first}}
+    stage.ready(parents["baseline"])
+    shows(stage, parents["copies"], "Failed", "is never shared")
+    assert stage.read(teams.target)["spec"] == CLOSED
+
+    (placed,) = stage.read(parents["baseline"])["spec"]["resources"]
+    stage.edit(parents["baseline"], resources=[placed | {"policy": {"protection": "Fields"}}])
+    stage.ready(parents["copies"])
+    assert stage.read(teams.target)["spec"] == OPEN
+
+
+@pytest.mark.e2e
+def test_a_parent_that_states_the_name_does_not_remove_a_generated_value(stage):
+    stage.manager(patience=0)
+    teams = Teams(stage, "item")
+    secret = ref("v1", "Secret", "db", teams.blog)
+    template = "{apiVersion: v1, kind: Secret, metadata: {name: db}, stringData: {password: first}}"
+    teams.groups = {
+        "items": group(template=template, forEach=teams.groups["copies"]["forEach"], policy={"condition": "object == null"}),
+        "named": group(ref("v1", "Secret", "db") | {"stringData": {"user": "app"}}),
+    }
+    stage.grant_for([group(secret)])
+    stage.ready(teams.create("items"))
+    before = stage.read(secret)["data"]
+    shows(stage, teams.create("named"), "Failed", "is never shared")
+    assert stage.read(secret)["data"] == before

@@ -5,7 +5,7 @@ A tenant who can write a source or an item chooses that name, and could otherwis
 
 from dataclasses import replace
 
-from apis.intent import Creation, Group
+from apis.intent import Creation, Group, Protection
 from apis.kind import Parent
 from apis.meta import Manifest
 from apis.record import Record
@@ -37,14 +37,20 @@ def added_by_selection(first: Desired, second: Desired) -> str:
 def creators_to_check(item: Item, parent: Parent) -> list[Holding]:
     """The other parents whose records decide whether the object may be shared.
 
-    `creation: Merge` asks for sharing. A takeover of the unit's own Namespace would delete it when it is no longer selected.
+    `creation: Merge` asks for sharing. A selected copy, whose content a tenant chooses too, still adds nothing to a whole
+    protected object. A takeover of the unit's own Namespace would delete it when it is no longer selected.
     """
-    if item.desired is None or item.live is None or not item.peers or not parent.traits.has_groups:
+    desired = item.desired
+    if desired is None or item.live is None or not item.peers or not parent.traits.has_groups:
         return []
-    is_settled = item.live.held_by(parent.manager) is not None and not item.desired.selected
-    if is_settled or item.desired.own_unit or item.desired.policy.creation is Creation.MERGE:
+    is_settled = item.live.held_by(parent.manager) is not None and not desired.selected
+    if is_settled or desired.own_unit:
         return []
-    return [hold for hold in item.kept_by if hold.mark == "created"]
+    creators = [hold for hold in item.kept_by if hold.mark == "created"]
+    if desired.policy.creation is not Creation.MERGE:
+        return creators
+    is_checked = desired.selected and desired.is_copy
+    return [hold for hold in creators if is_checked and hold.protects and hold.protection != Protection.FIELDS]
 
 
 def with_creator(item: Item, parent: Parent, hold: Holding, creator: Parent, record: Record) -> Item:
@@ -53,7 +59,7 @@ def with_creator(item: Item, parent: Parent, hold: Holding, creator: Parent, rec
     assert item.live is not None  # noqa: S101
     if not item.desired.selected and not record.selected:
         return item
-    if item.desired.selected or parent.is_local:
+    if item.desired.selected or parent.is_local or record.generated:  # a takeover would remove the generated values
         has_equal_claim = item.live.held_by(parent.manager) is not None and (record.selected or creator.is_local)
         return item if has_equal_claim else item.with_proof(Proof.EXCLUDES, hold)
     yielding = replace(hold, title=str(creator))
