@@ -1,6 +1,6 @@
 """The steps of `copyhold apply`: plan, ask, write, follow, and narrow the roles."""
 
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 
 from apis.copyhold.tenantresource import KIND as TENANT_RESOURCE
 from apis.kind import Parent
@@ -26,7 +26,8 @@ from policy.apply.progress import Outcome, State
 from policy.permits.revocation.retention import retention_warnings
 from policy.rbac.needs import RoleScope
 
-Review = Callable[[Forecast], Iterable[str]]
+Review = Callable[[Forecast], Awaitable[Sequence[str]]]
+"""Returns further warnings about a plan, or raises the Problem that refuses it."""
 
 
 async def apply_files(paths: tuple[str, ...], options: Options) -> int:
@@ -41,7 +42,7 @@ async def apply_objects(
     found: Sequence[Found],
     options: Options,
     *,
-    review: Review = lambda _planned: (),
+    review: Review | None = None,
     accepted: ChangeSet | None = None,
     finish: Callable[[], Awaitable[None]] | None = None,
 ) -> int:
@@ -58,8 +59,9 @@ async def apply_objects(
         if change.roles.live:
             planner = session.planner_for(change.parents, Folder(found))
             final = await final_roles(planner, change.parents, RoleScope(options.scope), change.forecast)
+        reviewed = await review(change.forecast) if review else ()
     _show_change(change, final, verbose=options.verbose)
-    warn([*retention_warnings(change.parents, session.planner.settings.permit_keep_for), *waiting, *review(change.forecast)])
+    warn([*retention_warnings(change.parents, session.planner.settings.permit_keep_for), *waiting, *reviewed])
     if accepted is None and change.roles.wanted:
         for parent in (report.parent for report in change.forecast.unknown if report.parent.namespace):
             users = f"every user who can run Pods in namespace {parent.namespace} can use them"
@@ -82,7 +84,7 @@ async def apply_objects(
 
 
 async def _write(
-    session: Session, found: Sequence[Found], options: Options, change: ChangeSet, review: Review, *, is_second: bool
+    session: Session, found: Sequence[Found], options: Options, change: ChangeSet, review: Review | None, *, is_second: bool
 ) -> int:
     with repeatable():
         unwritten: list[str] = []

@@ -114,7 +114,7 @@ async def copy_object(
         await export(session, [parent], options)
         return 0
     ending = partial(_end_takeover, session, request) if request.takes_over else None
-    code = await apply_objects(session, as_files([parent]), options, review=partial(_existing, parent), finish=ending)
+    code = await apply_objects(session, as_files([parent]), options, review=partial(_review, parent), finish=ending)
     if code == 0 and not options.dry_run:
         if request.source_selector is not None:
             say("copyhold: note: if a source is deleted or loses its label, its copies are deleted")
@@ -144,6 +144,10 @@ async def _end_takeover(session: Session, request: CopyRequest) -> None:
     except Problem as problem:
         problem.add_note(f"{taking} {_STILL_TAKES_OVER}: run this command again")
         raise
+
+
+async def _review(parent: Parent, planned: Forecast) -> list[str]:
+    return list(_existing(parent, planned))
 
 
 def _existing(parent: Parent, planned: Forecast) -> Iterator[str]:

@@ -13,7 +13,7 @@ from manager.cli.apply.output import show, warn
 from manager.cli.common import say
 from manager.cli.plan_output import PlanLine
 from manager.cli.plan_output.targets import row
-from manager.client.apply.session import Session
+from manager.client.apply.session import Forecast, Session
 from manager.dryrun.user_reads import Unreadable
 from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
 from policy.apply.offer import REQUESTER_ROLE, REVIEWER_ROLE, Offer, binder_of, offer_binder, offer_template, repeated
@@ -51,8 +51,11 @@ async def offer_role(session: Session, offer: Offer, options: Options, *, replac
         await export(session, parents, options)
         return 0
 
+    async def review(_planned: Forecast) -> list[str]:
+        return warnings
+
     show(_summary(offer))
-    code = await apply_objects(session, as_files(parents), options, review=lambda _planned: warnings)
+    code = await apply_objects(session, as_files(parents), options, review=review)
     if code == 0 and not options.dry_run:
         namespace = min(offer.namespaces, default="NAMESPACE")
         say(f"To withdraw the offer, run `copyhold delete grpt/{offer.name}`. A requester runs:")
