@@ -66,7 +66,7 @@ class ResourcePolicy(Ruled):
     """Deletes a target and creates it again if a change concerns an immutable field. This applies only to objects that Copyhold
     created, and only if the API server accepts the new object in a dry run. It never applies with `deletion: Orphan`. An object
     that may contain data needs a confirmation with the annotation `copyhold.dev/confirm-prune`. Defaults to false.
-    A binding whose `roleRef` changes is replaced without this field."""
+    A binding whose `roleRef` changes is replaced without this field. The copy of a Secret needs no dry run."""
     wait: Annotated[bool, Strict(), UNSTORED_DEFAULT] = False
     """Reports Ready only while the targets are healthy, such as a Deployment whose Pods are available, or a Job that is
     complete. Defaults to false. A permit template cannot use it."""

@@ -45,6 +45,7 @@ from policy.plan.messages.denials import rbac_remedy
 from policy.plan.ownership.precedence import unforceable_conflicts
 from policy.plan.ownership.transfers import after_transfer, may_inherit, predicted_note
 from policy.plan.writing.apply_body import PreparedApply, to_apply
+from policy.plan.writing.recreation import changes_type
 from policy.plan.writing.rejections import claim, leftovers, recreates, with_remedy
 from policy.plan.writing.write_options import (
     as_sole_owner,
@@ -302,6 +303,11 @@ def _simulate(decision: Decision, owner: Owner, live: Manifest) -> Preview:
         body = marks_update(decision, owner, inherited)
         after = simulate_apply(inherited, body, owner.manager)
         return Preview(marks=True, result=with_owner(inherited, after, body, owner.manager))
+    if changes_type(decision, owner, live):
+        after = after_create(
+            to_apply(replace(decision, item=replace(decision.item, live=None)), owner, pinned=False), owner.manager
+        )
+        return replace(_compare(live, after, {}), recreated=True)
     if decision.verb == Verb.APPLY:
         live = with_entries(live, reclaimed_entries(decision, owner, live))
         live = as_sole_owner(decision, owner, live)

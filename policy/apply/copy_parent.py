@@ -1,22 +1,28 @@
-"""The GlobalTenantResource that `copyhold copy` writes."""
+"""The GlobalTenantResource that `copyhold copy` writes. Each flag changes only its own field."""
 
 import json
 import re
+from collections.abc import Mapping
 from copy import deepcopy
-from dataclasses import replace
-from fnmatch import fnmatchcase
+from dataclasses import field, replace
 from hashlib import sha256
 
 from apis.copyhold.globaltenantresource import KIND
-from apis.intent import Creation, Identity
+from apis.intent import Creation, Identity, Query
 from apis.kind import Parent
 from apis.meta import ACCOUNTS_NAMESPACE, Manifest, Ref
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.selector import Selector
 from apis.values import value_class
+from policy.apply.copy_namespaces import NamespaceFlags, with_namespaces
+from policy.apply.field_managers import after_apply
 from policy.kube.label_selectors import label_selector
 from policy.plan.decide import Item, Owner, decide
+from policy.ssa.payload import LAST_APPLIED
+
+ALL_KEYS = "*"
+"""The value of --keys that ends the choice of keys."""
 
 _READABLE = 48
 """How many characters of the source's name fit into a name of 63 characters."""
@@ -24,28 +30,24 @@ _READABLE = 48
 
 @value_class
 class CopyRequest:
-    """The arguments of the command. Without `patterns` and `selector`, all namespaces get a copy.
-
-    With a `source_selector`, the `source` has no name.
-    """
+    """The arguments of the command. With a `source_selector`, the `source` has no name."""
 
     source: Ref
-    patterns: tuple[str, ...] = ()
-    selector: Selector | None = None
+    namespaces: NamespaceFlags = field(default_factory=NamespaceFlags)
     copy_name: str = ""
     keys: tuple[str, ...] = ()
     name: str = ""
     account: Identity | None = None
-    excluded: tuple[str, ...] = ()
     source_selector: Selector | None = None
     takes_over: bool = False
+    labels: Mapping[str, str | None] = field(default_factory=dict)  # None removes a key
+    annotations: Mapping[str, str | None] = field(default_factory=dict)
 
     @property
     def sources(self) -> str:
         """The source or the sources, for a message."""
-        if self.source_selector is None:
-            return str(self.source)
-        return f"each {self.source.kind} with {self.source_selector} in namespace {self.source.namespace}"
+        source = self.source
+        return describe(Query("", source.api_version, source.kind, source.namespace, source.name, self.source_selector))
 
     @property
     def parent_name(self) -> str:
@@ -57,9 +59,11 @@ class CopyRequest:
         return self.name or f"{readable}-{digest[:6]}"
 
 
-def is_pattern(text: str) -> bool:
-    """Whether a name or a pattern can match a namespace."""
-    return re.fullmatch(r"([-a-z0-9*?]|\[!?[-a-z0-9]+\])+", text) is not None
+def describe(source: Query) -> str:
+    """The source or the sources of a parent, for a message."""
+    if source.name:
+        return f"{source.kind} {source.namespace}/{source.name}"
+    return f"each {source.kind} with {source.selector or 'any labels'} in namespace {source.namespace}"
 
 
 def ordered(selector: Selector) -> Selector:
@@ -67,43 +71,101 @@ def ordered(selector: Selector) -> Selector:
     return Selector(tuple(sorted(selector.requirements, key=lambda each: str(Selector((each,))))))
 
 
-def copy_parent(request: CopyRequest) -> Manifest:
-    """The manifest. A missing named source is an error in it, so that the copies stay. A source that loses its label is not."""
-    source = request.source
-    item: Manifest = {"apiVersion": source.api_version, "kind": source.kind, "namespace": source.namespace}
-    if request.source_selector is None:
-        item |= {"name": source.name, "optional": False}
-    else:
-        item |= {"selector": label_selector(request.source_selector)}
-    options = {"as": request.copy_name, "keys": sorted(set(request.keys))}
-    group: Manifest = {}
-    if request.takes_over:
-        group["policy"] = {"creation": Creation.TAKE_OVER.value}
-    lists = {"include": request.patterns, "exclude": request.excluded}
-    if names := {field: list(dict.fromkeys(patterns)) for field, patterns in lists.items() if patterns}:
-        group["namespaceNames"] = names
-    if request.selector is not None:
-        group["namespaceSelector"] = label_selector(request.selector)
-    group["namespacedItems"] = [{**item, **{name: value for name, value in options.items() if value}}]
+def source_of(parent: Parent) -> Query | None:
+    """The source of a parent that only copies it, as those of the command do. Raises Invalid."""
+    group, *others = parent.intent().groups or (None,)
+    if group is None or others or group.targets or group.template or group.for_each or len(group.copies) != 1:
+        return None
+    return group.copies[0]
+
+
+def copy_parent(request: CopyRequest, live: Parent | None = None, *, replaces: bool = False) -> Manifest:
+    """The manifest. It has the other fields of the `live` parent, unless the request `replaces` them. Raises Invalid."""
     account = request.account or Identity(ACCOUNTS_NAMESPACE, request.parent_name)
-    return {
-        "apiVersion": KIND.api_version,
-        "kind": KIND.kind,
-        "metadata": {"name": request.parent_name},
-        "spec": {
-            "scope": "AllNamespaces",
-            "serviceAccount": {"name": account.name, "namespace": account.namespace},
-            "resources": [group],
-        },
+    earlier: Manifest = {}
+    if live is not None:
+        source = source_of(live)
+        if source is None or source.kind != request.source.kind:
+            cause = f"{live} exists, and is not just a copy of a {request.source.kind}"
+            raise Invalid(Reason.INVALID, f"{cause}: choose another name with --name")
+        if live.intent().identity != Identity(source.namespace, live.name):  # the default of release 0.5.0
+            account = request.account or live.intent().identity or account
+        if not replaces:
+            earlier = KIND.parse(live.object).spec.model_dump(mode="json", by_alias=True, exclude_defaults=True)
+
+    title = f"{KIND.kind} {request.parent_name}"
+    group = with_namespaces(earlier["resources"][0] if earlier else None, request.namespaces, title)
+    fields = {"serviceAccount": {"name": account.name, "namespace": account.namespace}, "resources": [_group(request, group)]}
+    spec = (earlier or {"scope": "AllNamespaces"}) | fields
+    manifest = {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": {"name": request.parent_name}, "spec": spec}
+    return _with_own_metadata(manifest, live.object) if live is not None and earlier else manifest
+
+
+def _group(request: CopyRequest, earlier: Manifest) -> Manifest:
+    """The type of a Secret is immutable, and depends on its keys. Its copy has no data of its own, so it is recreated."""
+    policy = dict(earlier.get("policy") or {})
+    if policy.get("creation") == Creation.TAKE_OVER:  # an earlier run was interrupted
+        del policy["creation"]
+    if request.takes_over:
+        policy["creation"] = Creation.TAKE_OVER.value
+    if (request.source.group, request.source.kind) == ("", "Secret"):
+        policy["recreate"] = True
+
+    stated = earlier.get("additionalMetadata") or {}
+    given = {"labels": request.labels, "annotations": request.annotations}
+    metadata = _filled({place: _with_keys(stated.get(place) or {}, keys) for place, keys in given.items()})
+    (item,) = earlier.get("namespacedItems") or ({},)
+    return _filled(earlier | {"policy": policy, "namespacedItems": [_item(request, item)], "additionalMetadata": metadata})
+
+
+def _item(request: CopyRequest, earlier: Manifest) -> Manifest:
+    """A missing named source is an error, so that the copies stay. A source that loses its label is not."""
+    source = request.source
+    item = earlier | {"apiVersion": source.api_version, "kind": source.kind, "namespace": source.namespace}
+    if request.source_selector is not None:
+        item |= {"name": None, "optional": None, "as": None, "selector": label_selector(request.source_selector)}
+    else:
+        item |= {"name": source.name} | ({} if earlier.get("name") else {"optional": False, "selector": None})
+    if request.copy_name:
+        item["as"] = request.copy_name
+    if request.keys:
+        item["keys"] = None if ALL_KEYS in request.keys else sorted(set(request.keys))
+    return {name: value for name, value in item.items() if value is not None}
+
+
+def _with_keys(earlier: Mapping[str, str], given: Mapping[str, str | None]) -> dict[str, str]:
+    kept = {key: value for key, value in earlier.items() if key not in given}
+    return kept | {key: _as_text(value) for key, value in given.items() if value is not None}
+
+
+def _as_text(value: str) -> str:
+    """The values of `additionalMetadata` are templates, but those of the flags are text."""
+    return f"{{{{ {json.dumps(value, ensure_ascii=False)} }}}}" if re.search(r"\{[{%#]", value) else value
+
+
+def _filled(fields: Manifest) -> Manifest:
+    return {name: value for name, value in fields.items() if value != {}}
+
+
+def _with_own_metadata(manifest: Manifest, live: Manifest) -> Manifest:
+    """The manifest with the parent's labels and annotations that an earlier file has stated. The apply would remove them."""
+    before, after = live["metadata"], after_apply(live, manifest)["metadata"]
+    lost = {
+        place: {
+            key: value for key, value in (before.get(place) or {}).items() if key not in (LAST_APPLIED, *after.get(place, ()))
+        }
+        for place in ("labels", "annotations")
     }
+    return manifest | {"metadata": manifest["metadata"] | _filled(lost)}
 
 
-def without_takeover(live: Parent) -> list[Manifest]:
-    """The groups of a parent without `creation: TakeOver`. A colleague's other edits stay, including one of the source."""
+def without_takeover(live: Parent, earlier: Parent | None) -> list[Manifest]:
+    """The groups of a parent with the `creation` from before the takeover. A colleague's other edits stay."""
     groups: list[Manifest] = deepcopy(live.object["spec"]["resources"])
+    has_merged = earlier is not None and earlier.intent().groups[0].policy.creation is Creation.MERGE
     for manifest, group in zip(groups, live.intent().groups, strict=True):
         if group.policy.creation is Creation.TAKE_OVER:
-            del manifest["policy"]["creation"]
+            manifest["policy"]["creation"] = (Creation.MERGE if has_merged else Creation.OWNER).value
     return groups
 
 
@@ -114,45 +176,3 @@ def can_take_over(item: Item, owner: Owner) -> bool:
         return False
     taking = replace(desired, policy=replace(desired.policy, creation=Creation.TAKE_OVER))
     return decide(replace(item, desired=taking), owner).reason == Reason.TAKE_OVER
-
-
-def repeated(request: CopyRequest, live: Parent, *, replaces: bool, only_excludes: bool = False) -> CopyRequest:
-    """The request for an existing parent. Raises Invalid.
-
-    Unless it `replaces` the earlier one, it can only add namespaces and exclusions, and start or end the takeover.
-    One that `only_excludes` keeps the earlier choice of namespaces.
-    """
-    intent, source = live.intent(), request.source
-    copied = [(query.kind, query.namespace, query.name) for group in intent.groups for query in group.copies]
-    groups = live.object["spec"].get("resources") or []
-    has_others = any(group.get("targets") or group.get("template") for group in groups)
-    if has_others or copied != [(source.kind, source.namespace, source.name)]:
-        raise Invalid(
-            Reason.INVALID, f"{live} exists, and is not just a copy of {request.sources}: choose another name with --name"
-        )
-
-    if request.account is None and intent.identity != Identity(source.namespace, live.name):  # the default of release 0.5.0
-        request = replace(request, account=intent.identity)
-    if replaces:
-        return request
-    names = groups[0].get("namespaceNames") or {}
-    earlier, excluded = tuple(names.get("include") or ()), tuple(names.get("exclude") or ())
-    if only_excludes:
-        request = replace(request, patterns=earlier, selector=intent.groups[0].namespace_selector)
-    takes_over = intent.groups[0].policy.creation is Creation.TAKE_OVER
-    same = Parent(KIND, copy_parent(replace(request, patterns=earlier, excluded=excluded, takes_over=takes_over))).intent()
-    if (same.groups, same.scope) != (intent.groups, intent.scope) or (request.patterns and not earlier):
-        remedy = "add --name to keep both, or add --replace, which deletes the copies and keys that you no longer select"
-        raise Invalid(Reason.INVALID, f"{live} already copies {request.sources} with other options: {remedy}")
-    if not only_excludes:
-        _check_not_excluded(request, live, excluded)
-    return replace(request, patterns=earlier + request.patterns if request.patterns else (), excluded=excluded + request.excluded)
-
-
-def _check_not_excluded(request: CopyRequest, live: Parent, excluded: tuple[str, ...]) -> None:
-    """An exclusion takes precedence, so such a pattern would silently get no copy."""
-    for exclusion in (each for each in excluded if each not in request.excluded):
-        for pattern in request.patterns:
-            if pattern == exclusion or (re.fullmatch(r"[-a-z0-9]+", pattern) and fnmatchcase(pattern, exclusion)):
-                remedy = "to end an exclusion, name all namespaces and the remaining exclusions again, and add --replace"
-                raise Invalid(Reason.INVALID, f"{live} excludes {exclusion}, so {pattern} would get no copy: {remedy}")

@@ -5,7 +5,7 @@ A target is created by a server-side apply, whose path has the name. `resourceNa
 
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from itertools import product
 from typing import Any, NamedTuple
@@ -171,6 +171,7 @@ class _Collector:
             self._add_source(query, units, units)
         for query in group.copies:
             self._add_source(query, (self.outline.home,), units)
+        copies = list(targets_of(replace(group, targets=())))
         for manifest in targets_of(group):
             if (kind := target_kind(manifest)) is None:
                 self.incomplete = True
@@ -178,7 +179,9 @@ class _Collector:
                 self._warn(place, f"a template computes the apiVersion or the kind of a target, so it may be missing: {remedy}")
                 continue
             stated = self._stated_namespace(group, manifest)
-            target = _Target(place, kind, manifest, group.policy, self._namespaces(kind, stated, units, units))
+            # The copy of a Secret is recreated without a dry run, which would need `create` for every name.
+            policy = replace(group.policy, recreate=False) if kind == ("", "Secret") and manifest in copies else group.policy
+            target = _Target(place, kind, manifest, policy, self._namespaces(kind, stated, units, units))
             self.targets.append(target)
             self._add_target(target, units)
 

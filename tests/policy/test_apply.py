@@ -1,33 +1,13 @@
-"""The decisions of `copyhold apply` and `copy`."""
-
-import re
-from dataclasses import replace
+"""The decisions of `copyhold apply`."""
 
 import pytest
 
 from apis.copyhold.globaltenantresource import KIND
 from apis.kind import Parent
-from apis.meta import RBAC, Key, Ref
-from apis.problems import Invalid
-from policy.apply.copy_parent import CopyRequest, copy_parent, repeated
+from apis.meta import RBAC, Key
 from policy.apply.field_managers import deploying_tool
 from policy.apply.grants import belongs_to
 from policy.apply.progress import State, outcome_of
-
-SOURCE = Ref("", "v1", "Secret", "platform", "registry")
-
-
-def test_each_source_gets_its_own_valid_parent_name():
-    sources = [SOURCE, replace(SOURCE, namespace="shop"), replace(SOURCE, kind="ConfigMap")]
-    sources += [replace(SOURCE, name=name) for name in ("a" * 253, "a" * 252, "A:b", "a.b", ":")]
-    names = {CopyRequest(source).parent_name for source in sources}
-    assert len(names) == len(sources)
-    assert all(re.fullmatch(r"[a-z][-a-z0-9]{,61}[a-z0-9]", name) for name in names)
-
-
-def test_a_second_copy_does_not_narrow_one_to_all_namespaces():
-    with pytest.raises(Invalid, match="--replace"):
-        repeated(CopyRequest(SOURCE, ("shop",)), Parent(KIND, copy_parent(CopyRequest(SOURCE))), replaces=False)
 
 
 @pytest.mark.parametrize(("name", "expected"), [("app", True), ("app:watch", True), ("app-2", False), ("ap", False)])

@@ -122,29 +122,48 @@ def reconcile(name: str, **given: Any) -> int:
     multiple=True,
     callback=split_commas,
     metavar="NAMESPACE,...",
-    help="Copy to these namespaces. A * matches any text. Can be repeated.",
+    help="Copy to these namespaces. A * matches any text. A later run adds to the list, and NAMESPACE- removes an entry.",
 )
-@click.option("--to-all", is_flag=True, help="Copy to all namespaces, except kube-* and Copyhold's own.")
+@click.option("--to-all", is_flag=True, help="Copy to all namespaces, except kube-* and Copyhold's own. Exclusions stay.")
 @click.option(
     "--except",
     "excluded",
     multiple=True,
     callback=split_commas,
     metavar="NAMESPACE,...",
-    help="Exclude these namespaces, and delete their copies. A * matches any text. Later runs keep the exclusions.",
+    help="Exclude these namespaces, and delete their copies. A * matches any text. An exclusion lasts until you give NAMESPACE-.",
 )
 @click.option(
     "-l",
     "--selector",
     metavar="SELECTOR",
     help="Copy only to namespaces with these labels, such as stage=prod. With --to, a namespace must match both."
-    " To reach either, run the command twice, with different values of --name.",
+    " With --to-all, it replaces the list of an earlier --to.",
 )
 @click.option("--as", "copy_name", default="", metavar="NAME", help="The name of the copies. Default: the name of the source.")
 @click.option(
-    "--keys", multiple=True, callback=split_commas, metavar="KEY,...", help="Copy only these keys of a Secret or ConfigMap."
+    "--keys",
+    multiple=True,
+    callback=split_commas,
+    metavar="KEY,...",
+    help="Copy only these keys of a Secret or ConfigMap. '*' copies all keys again.",
 )
-@click.option("--name", default="", metavar="NAME", help="The name of the GlobalTenantResource. Default: copy-NAME-DIGEST.")
+@click.option(
+    "--label", "labels", multiple=True, metavar="KEY=VALUE", help="Set a label on the copies. KEY- removes it. Can be repeated."
+)
+@click.option(
+    "--annotation",
+    "annotations",
+    multiple=True,
+    metavar="KEY=VALUE",
+    help="Set an annotation on the copies. KEY- removes it. Can be repeated.",
+)
+@click.option(
+    "--name",
+    default="",
+    metavar="NAME",
+    help="The name of the GlobalTenantResource. Default: copy-NAME-DIGEST. With it, a copy can get a new source or name.",
+)
 @click.option(
     "--service-account",
     type=account,
@@ -156,7 +175,11 @@ def reconcile(name: str, **given: Any) -> int:
     is_flag=True,
     help="Overwrite and manage the objects that now have the name of a copy, such as those of Reflector.",
 )
-@click.option("--replace", is_flag=True, help="Replace the options of an earlier run, and delete the copies that they leave out.")
+@click.option(
+    "--replace",
+    is_flag=True,
+    help="Discard all earlier options, including the exclusions and the fields that were added by hand.",
+)
 @click.option("--export", is_flag=True, help="Print the manifests for Git, and write nothing. They do not contain the source.")
 @scope_option
 @copy_options
@@ -170,6 +193,8 @@ def copy(
     selector: str | None,
     copy_name: str,
     keys: tuple[str, ...],
+    labels: tuple[str, ...],
+    annotations: tuple[str, ...],
     name: str,
     service_account: Identity | None,
     take_over: bool,
@@ -180,7 +205,7 @@ def copy(
     """Copy a Secret or another object to namespaces, and keep the copies in sync.
 
     The command writes a GlobalTenantResource, and applies it as `copyhold apply` does. Namespaces that are created later get a
-    copy too. A second run with another --to adds these namespaces.
+    copy too. In a later run, each flag changes only its own field, and --to adds namespaces.
 
     \b
     Examples:
@@ -189,6 +214,7 @@ def copy(
       copyhold copy secret/tls -n platform --to-all --take-over
       copyhold copy secret -n platform --from-selector share=all --to-all
       copyhold copy secret/tls -n platform -l stage=prod --as ca --keys ca.crt
+      copyhold copy secret/tls -n platform --label tier=edge --annotation owner-
       copyhold copy configmap/proxy -n platform --to-all --export > proxy.yaml
 
     \b
@@ -202,16 +228,16 @@ def copy(
         NO_NAMESPACES,
         TAKEOVER_IN_GIT,
         copy_object,
+        metadata_of,
         namespace_selector,
         source_ref,
         source_selector,
     )
     from manager.cli.apply.inputs import opened
+    from policy.apply.copy_namespaces import NamespaceFlags
     from policy.apply.copy_parent import CopyRequest
 
-    has_choice = bool(patterns) or selector is not None
-    only_excludes = bool(excluded) and not (to_all or has_choice or replace)
-    if to_all == has_choice and not only_excludes:
+    if to_all and patterns:
         raise click.UsageError(NO_NAMESPACES)
     if take_over and export:
         raise click.UsageError(TAKEOVER_IN_GIT)
@@ -219,12 +245,13 @@ def copy(
     if name and (len(name) > 253 or not re.fullmatch(r"[a-z0-9]+((-+|\.)[a-z0-9]+)*", name)):
         raise click.UsageError("--name is no valid name: use up to 253 lowercase letters, digits, dashes and dots")
     options = Options(**given)
-    labels = None if selector is None else namespace_selector(selector)
+    namespaces = NamespaceFlags(patterns, excluded, None if selector is None else namespace_selector(selector), to_all)
+    metadata = metadata_of("--label", labels), metadata_of("--annotation", annotations)
 
     async def work() -> int:
         async with opened(options) as session:
             ref = await source_ref(session, source, options, is_kind=sources is not None)
-            request = CopyRequest(ref, patterns, labels, copy_name, keys, name, service_account, excluded, sources, take_over)
-            return await copy_object(session, request, options, replaces=replace, only_excludes=only_excludes, exports=export)
+            request = CopyRequest(ref, namespaces, copy_name, keys, name, service_account, sources, take_over, *metadata)
+            return await copy_object(session, request, options, replaces=replace, exports=export)
 
     return in_loop(work())

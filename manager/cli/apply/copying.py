@@ -1,6 +1,6 @@
 """The steps of `copyhold copy`: check the source, build the parent, and apply or print it."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import partial
 
 import click
@@ -11,23 +11,32 @@ from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
 from apis.selector import Selector
+from manager.apimachinery.kinds import names
 from manager.cli.apply.applying import apply_objects
 from manager.cli.apply.exporting import as_files, export
 from manager.cli.apply.inputs import namespace_of
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import warn
 from manager.cli.common import say
+from manager.client.apply.helm_releases import check_not_released
 from manager.client.apply.session import Forecast, Session
 from manager.client.apply.writes import retried
+from manager.client.inspect.plan_report import PlannedTarget
+from manager.common.pacing import gathered
 from manager.dryrun.folder import selector_of
 from manager.dryrun.object_names import named_kinds, named_object
 from manager.dryrun.user_reads import Unreadable
+from manager.reconcile.applying.ssa import resource_for
 from policy.account import resolve_account
-from policy.apply.copy_parent import CopyRequest, can_take_over, copy_parent, is_pattern, ordered, repeated, without_takeover
+from policy.apply.copy_namespaces import is_pattern, namespace_warnings
+from policy.apply.copy_parent import CopyRequest, can_take_over, copy_parent, describe, ordered, source_of, without_takeover
 from policy.apply.field_managers import FIELD_MANAGER
+from policy.apply.other_copies import Copiers, check_not_copied, copiers, same_source_notes
 from policy.apply.progress import argument
-from policy.plan.decide import Verb
+from policy.copies import copy_of
+from policy.plan.decide import Owner, Verb
 from policy.plan.messages.failures import some
+from policy.ssa.payload import is_mark
 
 NO_NAMESPACES = "choose the namespaces either with --to-all, or with --to and --selector"
 
@@ -45,6 +54,21 @@ def _check_patterns(patterns: tuple[str, ...], excluded: tuple[str, ...]) -> Non
         if wrong := [value for value in values if not is_pattern(value)]:
             remedy = "write names or wildcards; to leave namespaces out, use --except, as in --to 'team-*' --except team-x"
             raise click.UsageError(f"{flag}: {wrong[0]!r} is no namespace or pattern: {remedy}")
+
+
+def metadata_of(flag: str, words: Sequence[str]) -> dict[str, str | None]:
+    """The values of --label or --annotation. None removes a key."""
+    given: dict[str, str | None] = {}
+    for word in words:
+        key, has_value, value = word.partition("=")
+        if not has_value and not key.endswith("-"):
+            raise click.UsageError(f"{flag}: {word!r} has no value: write KEY=VALUE to set a key, or KEY- to remove it")
+        key = key if has_value else key.removesuffix("-")
+        wrong = [*names.qualified(key), *names.label_value(value)] if flag == "--label" else names.qualified(key.lower())
+        if wrong or is_mark(key):
+            raise click.UsageError(f"{flag} {key!r}: {wrong[0] if wrong else 'only Copyhold sets this key: choose another one'}")
+        given[key] = value if has_value else None
+    return given
 
 
 def source_selector(source: str, text: str | None, copy_name: str) -> Selector | None:
@@ -87,34 +111,34 @@ async def source_ref(session: Session, text: str, options: Options, *, is_kind: 
     return Ref(key.group, resource.version, key.kind, key.namespace, key.name)
 
 
-async def copy_object(
-    session: Session, request: CopyRequest, options: Options, *, replaces: bool, only_excludes: bool, exports: bool
-) -> int:
+async def copy_object(session: Session, request: CopyRequest, options: Options, *, replaces: bool, exports: bool) -> int:
     """Apply or print the parent of a copy, and return the exit code."""
-    parent = Parent(KIND, copy_parent(request))
-    parent.intent()  # reports an invalid option
-    _check_patterns(request.patterns, request.excluded)
-    sources = await _read_sources(session, request)
-    _check_keys(request, sources)
-    try:
-        live = await session.read(parent)
-    except Unreadable as problem:
-        remedy = "ask an administrator to run it; to copy within your Tenant, write a TenantResource and run `copyhold apply`"
-        raise problem.reworded(f"{problem.denied}, the kind that this command writes: {remedy}") from None
-    if live is not None:
-        request = repeated(request, live, replaces=replaces, only_excludes=only_excludes)
-        parent = Parent(KIND, copy_parent(request))
-    elif only_excludes:
+    live, others = await _read_parents(session, request.parent_name)
+    parent = Parent(KIND, copy_parent(request, live, replaces=replaces))
+    source = source_of(parent)  # reports an invalid option
+    assert source is not None  # noqa: S101 - the command has written it
+    warnings = list(same_source_notes(source, others))
+    if not request.namespaces.has_choice and (live is None or replaces):
+        warn(warnings)
         raise click.UsageError(NO_NAMESPACES)
+    _check_patterns(request.namespaces.patterns, request.namespaces.excluded)
+    sources = await _read_sources(session, request)
+    _check_keys(request, source.keys, sources)
     resolve_account(parent.intent().identity, "", session.planner.accounts, "--service-account")
+    warnings += [*_changes(live, parent), *_source_warnings(request, sources)]
 
-    if not sources:
-        warn([f"{request.sources} gets copies, but there is none now: check the label and -n"])
     if exports:
+        warn(warnings)
+        if live is not None and not replaces:
+            say(f"copyhold: note: the output also has the namespaces and the other options of the existing {live}")
         await export(session, [parent], options)
         return 0
-    ending = partial(_end_takeover, session, request) if request.takes_over else None
-    code = await apply_objects(session, as_files([parent]), options, review=partial(_review, parent), finish=ending)
+
+    async def review(planned: Forecast) -> list[str]:
+        return [*warnings, *await _review(session, parent, others, planned, force=options.force)]
+
+    ending = partial(_end_takeover, session, parent, None if replaces else live) if request.takes_over else None
+    code = await apply_objects(session, as_files([parent]), options, review=review, finish=ending)
     if code == 0 and not options.dry_run:
         if request.source_selector is not None:
             say("copyhold: note: if a source is deleted or loses its label, its copies are deleted")
@@ -122,15 +146,45 @@ async def copy_object(
     return code
 
 
-async def _end_takeover(session: Session, request: CopyRequest) -> None:
+async def _read_parents(session: Session, name: str) -> tuple[Parent | None, Copiers]:
+    """The parent with this name, and the others that only copy a source."""
+    try:
+        listing = await session.planner.reader.list(await session.cluster.resource(KIND.api_version, KIND.kind))
+    except Unreadable as problem:
+        remedy = "ask an administrator to run it; to copy within your Tenant, write a TenantResource and run `copyhold apply`"
+        raise problem.reworded(f"{problem.denied}, the kind that this command writes: {remedy}") from None
+    parents = [Parent(KIND, each) for each in listing.items]
+    return next((each for each in parents if each.name == name), None), copiers(parents, name)
+
+
+def _changes(live: Parent | None, parent: Parent) -> Iterator[str]:
+    """The warnings about a later run."""
+    if live is None:
+        return
+    (before,), (after,) = live.intent().groups, parent.intent().groups
+    yield from namespace_warnings(before, after)
+    old, new = before.copies[0], after.copies[0]
+    if describe(old) != describe(new):
+        yield f"{live} has copied {describe(old)} until now, and will copy {describe(new)} instead"
+
+
+def _source_warnings(request: CopyRequest, sources: list[Manifest]) -> Iterator[str]:
+    if not sources:
+        yield f"{request.sources} gets copies, but there is none now: check the label and -n"
+    for place, given in (("labels", request.labels), ("annotations", request.annotations)):
+        inherited = {key for source in sources for key in copy_of(source)["metadata"].get(place) or ()}
+        if kept := sorted(key for key, value in given.items() if value is None and key in inherited):
+            yield f"the copies still inherit the {place} {', '.join(kept)}: remove them from the source"
+
+
+async def _end_takeover(session: Session, taking: Parent, earlier: Parent | None) -> None:
     """Remove the policy again, also after a failure. It would otherwise overwrite later objects, which no plan has shown."""
-    taking = Parent(KIND, copy_parent(request))
 
     async def attempt() -> bool:
         live = await session.read(taking)
         if live is None or live.deleting:
             return False
-        groups = without_takeover(live)
+        groups = without_takeover(live, earlier)
         if groups == live.object["spec"]["resources"]:
             return False  # the policy was not written, or a colleague has removed it
         patch = {"metadata": {"resourceVersion": live.resource_version}, "spec": {"resources": groups}}
@@ -146,20 +200,28 @@ async def _end_takeover(session: Session, request: CopyRequest) -> None:
         raise
 
 
-async def _review(parent: Parent, planned: Forecast) -> list[str]:
-    return list(_existing(parent, planned))
+async def _review(session: Session, parent: Parent, others: Copiers, planned: Forecast, *, force: bool) -> list[str]:
+    """The warnings about the existing objects that have the name of a copy. Raises Blocked for those that must stay."""
+    report = next((report for report in planned.reports if report.parent.ref.key == parent.ref.key), None)
+    if report is None or report.owner is None:
+        return []
+    targets = [each.outcome for each in report.targets]
+    check_not_copied((each.decision.item for each in targets), report.owner.manager, others)
+    taken = [each for each in targets if each.succeeds and each.decision.reason == Reason.TAKE_OVER]
+    if not force:
+        reader, decisions = session.planner.reader, [each.decision for each in taken]
+        found = await gathered(
+            reader.get(resource_for(each), each.key.namespace, each.key.name, metadata=True) for each in decisions
+        )
+        await check_not_released(reader, ((each.key, live or {}) for each, live in zip(decisions, found, strict=True)))
+    return list(_existing(targets, taken, report.owner))
 
 
-def _existing(parent: Parent, planned: Forecast) -> Iterator[str]:
-    """The warnings about the existing objects that have the name of a copy."""
-    reports = [report for report in planned.reports if report.parent.ref.key == parent.ref.key]
-    targets = [each.outcome for report in reports for each in report.targets]
-    owner = next((report.owner for report in reports), None)
+def _existing(targets: Sequence[PlannedTarget], taken: Sequence[PlannedTarget], owner: Owner) -> Iterator[str]:
     refused = [each.decision for each in targets if each.reason == Reason.FOREIGN and each.verb == Verb.CONFLICT]
-    if unmanaged := [str(decision.key) for decision in refused if owner and can_take_over(decision.item, owner)]:
+    if unmanaged := [str(decision.key) for decision in refused if can_take_over(decision.item, owner)]:
         remedy = "add --take-over to overwrite such objects, or leave their namespaces out with --except"
         yield f"no copy replaces the unmanaged {some(unmanaged)}: {remedy}"
-    taken = [each for each in targets if each.succeeds and each.reason == Reason.TAKE_OVER]
     for target in taken:
         if paths := [change.path for change in target.preview.changes if not change.path.startswith(".metadata")]:
             yield f"{target.decision.key} differs from its source, and loses its own values of {some(paths)}"
@@ -172,13 +234,13 @@ async def _read_sources(session: Session, request: CopyRequest) -> list[Manifest
     resource = await session.cluster.resource(ref.api_version, ref.kind)
     if request.source_selector is not None:
         return list((await reader.list(resource, ref.namespace, labels=str(request.source_selector))).items)
-    return [await session.cluster.get(resource, ref.namespace, ref.name) or {}]
+    return list(filter(None, [await session.cluster.get(resource, ref.namespace, ref.name)]))
 
 
-def _check_keys(request: CopyRequest, sources: list[Manifest]) -> None:
+def _check_keys(request: CopyRequest, keys: Sequence[str], sources: list[Manifest]) -> None:
     """Each key must be in one of the sources."""
     present = {key for source in sources for field in ("data", "binaryData") for key in source.get(field) or ()}
-    if sources and (missing := sorted(set(request.keys) - present)):
+    if sources and (missing := sorted(set(keys) - present)):
         ref = request.source
         which = ref.name or f"-l '{request.source_selector}'"
         remedy = f"correct --keys; `kubectl describe {ref.kind.lower()} {which} -n {ref.namespace}` lists the keys"

@@ -16,7 +16,7 @@ from manager.reconcile.planning.live import listed
 from policy.kube.quota import fits_instead, may_exceed
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.messages.denials import denial_in
-from policy.plan.writing.recreation import changes_role, check_confirmed, check_not_needed
+from policy.plan.writing.recreation import changes_role, check_confirmed, check_not_needed, is_secret_copy
 from policy.plan.writing.rejections import claim, leftovers, recreates, with_remedy
 from policy.plan.writing.write_options import (
     lacks_owner,
@@ -109,7 +109,7 @@ async def check_recreate(
         await _check_quotas(cluster, owner, decision, live, body)
     except Forbidden as denied:
         # A POST has no name, so `resourceNames` never allow it. The refused apply has already passed the check of `bind`.
-        lacks_verb = changes_role(decision, owner, problem) and denial_in(denied) is not None
+        lacks_verb = (changes_role(decision, owner, problem) or is_secret_copy(decision)) and denial_in(denied) is not None
         if not lacks_verb or not await _may_create_by_name(cluster, owner, decision):
             raise
     check_confirmed(decision, problem, live, settings)

@@ -27,6 +27,21 @@ def changes_role(decision: Decision, owner: Owner, problem: Rejected) -> bool:
     return is_resource and is_binding(decision.key) and problem.fields == {"roleRef"}
 
 
+def is_secret_copy(decision: Decision) -> bool:
+    """Whether the target is a copy of a Secret. Its source has the data, so it is recreated even without a dry run."""
+    desired = decision.item.desired
+    return desired is not None and desired.is_copy and decision.key[:2] == ("", "Secret")
+
+
+def changes_type(decision: Decision, owner: Owner, live: Manifest) -> bool:
+    """Whether a Secret is recreated for another type. A plan needs no dry run to see that."""
+    desired = decision.item.desired
+    if desired is None or not desired.policy.recreate or decision.key[:2] != ("", "Secret") or decision.metadata_only:
+        return False
+    is_changed = desired.manifest.get("type", live.get("type")) != live.get("type")
+    return is_changed and may_recreate(decision, owner) and not (replaces_data(decision) or desired.policy.confirm_deletion)
+
+
 def check_not_needed(decision: Decision, owner: Owner, binding: Manifest) -> None:
     """Raise Invalid if the binding covers the parent's ServiceAccount, which might be unable to create the new one."""
     namespace, _, name = owner.account.partition("/")

@@ -214,7 +214,6 @@ def test_a_second_copy_adds_namespaces_unless_it_replaces_them(stage, admin):
     output = admin.run(f"{copy} --to {first}") + admin.run(f"{copy} --to {second}")
     for space in (first, second):
         stage.read(ref("v1", "Secret", name, space))
-    assert "--replace" in admin.run(f"{copy} --to {second} --keys user", code=1)
     output += admin.run(f"{copy} --to {second} --keys user --replace")
     stage.api.get(ref("v1", "Secret", name, first)).expect(404)
     assert list(stage.read(ref("v1", "Secret", name, second))["data"]) == ["user"]

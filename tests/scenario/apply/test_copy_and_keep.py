@@ -145,8 +145,8 @@ def test_an_exclusion_deletes_a_copy_and_lasts(stage, admin):
     assert f"remove    Secret {two}/{name}" in admin.run(f"{copy} --except {two}")
     admin.run(f"{copy} --to {two}*")
     stage.api.get(secret(name, two)).expect(404)
-    assert "add --replace" in admin.run(f"{copy} --to {two}", code=1)
-    admin.run(f"{copy} --to {one},{two} --replace")
+    assert f"add --except {two}-" in admin.run(f"{copy} --to {two}", code=1)
+    assert f"the exclusion of {two} ends" in admin.run(f"{copy} --to {two} --except {two}-")
     stage.read(secret(name, two))
 
 

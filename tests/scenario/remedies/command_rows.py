@@ -11,6 +11,7 @@ from manager.dryrun.files import parse
 from tests.scenario.remedies.rows import WITH_SECRET, X, Y, apply_rbac, binding, cordoned, only_a, weak_account
 from tests.scenario.remedies.scene import GLOBAL, LOCAL, Row, Scene, Step
 from tests.support.api import Manifest, ref
+from tests.support.helm_records import in_release, revision
 from tests.support.printed_rbac import Printed, apply_printed
 from tests.support.stage import RBAC, VERSION, config_map, group
 
@@ -34,7 +35,7 @@ def words(scene: Scene, text: Text) -> str:
     )
 
 
-def row(line: str, prepare: Step, remedies: Mapping[str, Step], kinds: tuple[str, ...] = (GLOBAL,)) -> Row:
+def row(line: Text, prepare: Step, remedies: Mapping[str, Step], kinds: tuple[str, ...] = (GLOBAL,)) -> Row:
     """The message is the output of this command."""
 
     def provoke(scene: Scene) -> None:
@@ -136,6 +137,13 @@ def apply_output(scene: Scene, printed: str) -> None:
 def source(scene: Scene) -> None:
     """The ConfigMap that `{copy}` copies."""
     scene.stage.create(config_map(scene.stage.name("x"), {"one": "1", "two": "2"}, scene.stage.home))
+
+
+def mirror_in_release(scene: Scene) -> None:
+    """A team's chart has an object with the name of the copy in `b`."""
+    mirror = in_release(config_map(scene.stage.name("x"), {"one": "1"}, scene.b))
+    for each in (mirror, revision(scene.b, 1, "deployed", mirror)):
+        scene.stage.create(each)
 
 
 def copy_in_tenant(scene: Scene) -> None:
@@ -361,15 +369,46 @@ COMMAND_ROWS = {
         {"write a TenantResource and run `copyhold apply`": copy_in_tenant},
         (LOCAL,),
     ),
-    "copy with other options": row(
-        "{copy} --to {b} --keys one",
+    "copy that another parent writes": row(
+        "{copy} --to {a},{b} --name {app}-2",
+        then(source, run("{copy} --to {a} --name {app}")),
+        {"to change that parent, set --name": add("--name {app}")},
+    ),
+    "copy beside another parent of the source": row(
+        "{copy} --to {b} --name {app}-2 --dry-run",
+        then(source, run("{copy} --to {a} --name {app}")),
+        {"to change that parent instead, set --name": run("{copy} --to {b} --name {app}")},
+    ),
+    "copy from all namespaces to a list": row(
+        "{copy} --to {a}",
+        then(source, lambda scene: succeed(scene, f"{{copy}} --selector of={scene.stage.mark}")),
+        {"to delete the copies in all other namespaces, add --to '*-'": add("--to '*-'")},
+    ),
+    "copy with a list and a selector": row(
+        lambda scene: words(scene, f"{{copy}} --selector of={scene.stage.mark}"),
         then(source, run("{copy} --to {a}")),
+        {"to choose by these labels alone, use --to-all with --selector": add("--to-all")},
+    ),
+    "copy over an object of a Helm release": row(
+        "{copy} --to {a},{b} --take-over",
+        then(source, mirror_in_release),
         {
-            "add --name to keep both": then(lambda scene: scene.others.append(scene.parent), add("--name {app}")),
-            "add --replace, which deletes the copies": then(
-                add("--replace"), lambda scene: scene.stage.gone(config_map(scene.stage.name("x"), namespace=scene.a))
+            "remove it from the chart, and upgrade the release": then(
+                lambda scene: scene.stage.create(revision(scene.b, 2, "deployed")), add()
             ),
+            "leave the namespace out with --except": add("--except {b}"),
+            "add --force to take the object anyway": add("--force"),
         },
+    ),
+    "copy to an excluded namespace": row(
+        "{copy} --to {b}",
+        then(source, run("{copy} --to {a} --except {b}")),
+        {"to end that whole exclusion, add --except": add("--except {b}-")},
+    ),
+    "copy that a pattern still selects": row(
+        "{copy} --to {b}-",
+        then(source, run("{copy} --to {a},{b}*")),
+        {"out with --except": add("--except {b}")},
     ),
     "copy with the name of another parent": row(
         "{copy} --to {a} --name {app}",

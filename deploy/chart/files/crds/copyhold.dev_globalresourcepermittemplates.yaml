@@ -434,7 +434,7 @@ spec:
                             applies only to objects that Copyhold created, and only if the API server accepts the new object
                             in a dry run. It never applies with `deletion: Orphan`. An object that may contain data needs
                             a confirmation with the annotation `copyhold.dev/confirm-prune`. Defaults to false. A binding
-                            whose `roleRef` changes is replaced without this field.'
+                            whose `roleRef` changes is replaced without this field. The copy of a Secret needs no dry run.'
                           type: boolean
                         wait:
                           description: Reports Ready only while the targets are healthy, such as a Deployment whose Pods are
