@@ -112,6 +112,12 @@ def entries_before_apply(live: Manifest, manifest: Manifest) -> Entries | None:
     return granted(entries, own, as_tree(taken - _ANNOTATION)) if taken else None
 
 
+def needs_migration(live: Manifest, manifest: Manifest) -> bool:
+    """Whether the apply takes fields from an earlier kubectl command first. Its dry run would keep them."""
+    before, after = (fields_of(*filter(_is_own, each or ())) for each in (entries_of(live), entries_before_apply(live, manifest)))
+    return bool(after - before)
+
+
 def last_applied_patch(applied: Manifest) -> Manifest | None:
     """The patch that removes the preconditions of an apply from kubectl's annotation. A client-side apply would fail on them."""
     last = last_applied(applied)

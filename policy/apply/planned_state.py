@@ -1,18 +1,51 @@
 """Decides whether an object is still in the state that a plan has read."""
 
+from collections.abc import Iterator
+from itertools import zip_longest
+from typing import Any
+
 from apis.meta import GROUP, Key, Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
+from policy.apply.field_managers import after_apply
 from policy.ssa.payload import LAST_APPLIED, is_mark
 from policy.tenancy import terminating
 
 
-def check_as_planned(key: Key, planned: Manifest | None, live: Manifest | None) -> None:
-    """Raise Blocked unless at most the status, the finalizers or Copyhold's annotations have changed."""
+def check_as_planned(key: Key, planned: Manifest | None, live: Manifest | None, applied: Manifest | None = None) -> None:
+    """Raise Blocked unless at most the status, the finalizers or Copyhold's annotations have changed.
+
+    With the `applied` manifest of an ordinary object, only its UID and the fields that the apply sets or removes count.
+    """
     before, after = _state(planned), _state(live)
-    if before != after:
-        event = "been created" if before is None else "been deleted" if after is None else "changed"
-        raise Blocked(Reason.STALE, f"{key} has {event} since the plan was made")
+    if before == after:
+        return
+    if applied and planned and live and before and after and _effect(planned, applied) == _effect(live, applied):
+        return
+    event = "been created" if before is None else "been deleted" if after is None else "changed"
+    raise Blocked(Reason.STALE, f"{key} has {event} since the plan was made")
+
+
+def _effect(live: Manifest, applied: Manifest) -> tuple[str, list[object]]:
+    before, after = _state(live) or {}, _state(after_apply(live, applied)) or {}
+    if applied.get("aggregationRule"):  # a controller writes these rules, also because of this command's other writes
+        before, after = before | {"rules": None}, after | {"rules": None}
+    return live["metadata"]["uid"], list(_replaced(before, after, ()))
+
+
+def _replaced(before: Any, after: Any, path: tuple[str, ...]) -> Iterator[object]:
+    """The values that differ, with their paths. A path has no position in a list, which another client's entry would shift."""
+    if before == after:
+        return
+    if isinstance(before, dict) and isinstance(after, dict):
+        for name in sorted(before.keys() | after.keys()):
+            yield from _replaced(before.get(name), after.get(name), (*path, name))
+    elif isinstance(before, list) and isinstance(after, list):
+        old, new = [each for each in before if each not in after], [each for each in after if each not in before]
+        for pair in zip_longest(old, new) if old or new else [(str(before), str(after))]:  # only their order differs
+            yield from _replaced(*pair, path)
+    else:
+        yield path, before, after
 
 
 def _state(manifest: Manifest | None) -> Manifest | None:

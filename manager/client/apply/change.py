@@ -31,6 +31,7 @@ from policy.apply.field_managers import kept_keys, removed_keys, replaces_create
 from policy.apply.grants import Objects, belongs_to, gained, grants_of, interim_roles, is_elsewhere
 from policy.apply.offer import binder_orders
 from policy.apply.ordering import Order, in_order, predecessors
+from policy.kube.contents import CRD
 from policy.plan.messages.failures import some
 from policy.rbac.generated import is_generated
 from policy.rbac.needs import RoleScope
@@ -40,7 +41,7 @@ _FIRST = ("CustomResourceDefinition", "Tenant", "Namespace", "ClusterRole", "Rol
 """The kinds that other objects need, in the order of their creation."""
 
 _KIND_DELAYS = (0.2, 0.5, 1.0, 2.0, 4.0)
-"""The seconds between the attempts to create an object of a new CRD."""
+"""The seconds between the attempts to write an object whose CRD is new or has just changed."""
 
 
 @value_class
@@ -68,13 +69,17 @@ class ChangeSet:
 
     @property
     def writes(self) -> list[Write]:
-        """The order of the applies. Edits directly precede the parents, so that the controller sees them together."""
+        """The order of the applies. Edits directly precede the parents, so that the controller sees them together.
+
+        Only the edit of a CRD comes first, because a new object may need its new fields.
+        """
         others = sorted((each for each in self.objects if not takes(each.manifest)), key=_position)
+        first = [each for each in others if each.live is None or each.key[:2] == CRD]
         usual = [
-            *(each for each in others if each.live is None),
+            *first,
             *self.roles.writes,
             *self.roles.accounts,
-            *(each for each in others if each.live is not None),
+            *(each for each in others if each.live is not None and each.key[:2] != CRD),
             *sorted((each for each in self.objects if takes(each.manifest)), key=lambda parent: parent.live is not None),
         ]
         by_key = {write.key: write for write in usual}
@@ -175,8 +180,8 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
     _check_specs(change)
     check_order(change.forecast, changed)
     in_teams = {write.key for write in roles.writes if is_elsewhere(write.key)}  # their failure stops nothing
-    await check_writes(session.cluster, [write for write in change.writes if write.key not in in_teams])
-    return change
+    refused = await check_writes(session.cluster, [write for write in change.writes if write.key not in in_teams])
+    return replace(change, warnings=[*change.warnings, *refused])
 
 
 def _is_earlier_output(manifest: Manifest, parents: Sequence[Parent]) -> bool:
@@ -261,7 +266,7 @@ async def check_change(session: Session, change: ChangeSet, *, replans: bool) ->
     with before_writing():
         for write in change.writes:
             if not (write.key in change.roles.wanted and is_elsewhere(write.key)):
-                await read_as_planned(session.cluster, write.resource, write.key, write.live)
+                await read_as_planned(session.cluster, write)
         if replans:
             await check_forecast(session, change.planner, change.parents, change.forecast)
 
@@ -281,7 +286,7 @@ async def write_change(session: Session, change: ChangeSet, warnings: list[str])
         if write.key in change.roles.wanted:
             await write_role(session, write, warnings)
         else:
-            stored[write.key] = await _apply_when_served(session, write, is_in_new_namespace=write.key.namespace in new)
+            stored[write.key] = await _apply_when_served(session, write, changed, is_in_new_namespace=write.key.namespace in new)
     parents = []
     for parent in change.parents:
         current = Parent(parent.kind, stored[parent.ref.key]) if parent.ref.key in stored else await session.read(parent)
@@ -291,13 +296,16 @@ async def write_change(session: Session, change: ChangeSet, warnings: list[str])
     return parents
 
 
-async def _apply_when_served(session: Session, write: Write, *, is_in_new_namespace: bool) -> Manifest:
+async def _apply_when_served(session: Session, write: Write, changed: set[Key], *, is_in_new_namespace: bool) -> Manifest:
     """Controllers fill a new namespace, for example with the ServiceAccount `default`. No plan can show that."""
     for delay in _KIND_DELAYS:
         try:
             return await apply(session.cluster, write, is_bound=not is_in_new_namespace)
         except Gone as problem:
             if problem.what != "kind":
+                raise
+        except Invalid:
+            if definition_of(write.resource) not in changed:
                 raise
         await asyncio.sleep(delay)
     return await apply(session.cluster, write, is_bound=not is_in_new_namespace)

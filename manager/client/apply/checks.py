@@ -4,13 +4,13 @@ from collections.abc import Sequence
 
 from apis.kind import Parent, find
 from apis.meta import Key
-from apis.problems import Blocked, Forbidden, Gone, Invalid
+from apis.problems import Blocked, Forbidden, Gone, Invalid, Rejected
 from apis.reasons import Reason
 from manager.client.apply.writes import Write, send
 from manager.kube.interfaces import Cluster, Resource
 from manager.kube.permissions import REVIEW, is_allowed
 from manager.kube.resources import RBAC_RESOURCES
-from policy.apply.field_managers import deploying_tool
+from policy.apply.field_managers import deploying_tool, needs_migration
 from policy.apply.grants import Objects, is_elsewhere, role_of
 from policy.rbac.permissions import BINDINGS, Permission, permissions_of
 from policy.rbac.prune_roles import is_prune_role
@@ -71,22 +71,46 @@ async def _has(cluster: Cluster, permission: Permission) -> bool:
     return await is_allowed(cluster, permission._asdict() | {"resource": resource, "subresource": subresource})
 
 
-async def check_writes(cluster: Cluster, writes: Sequence[Write]) -> None:
-    """Send each write as a dry run, unless it needs an object that an earlier write creates. Raises API errors."""
+async def check_writes(cluster: Cluster, writes: Sequence[Write]) -> list[str]:
+    """Send each write as a dry run, unless it needs an object that an earlier write creates. Raises API errors.
+
+    Returns a warning for each refusal that the real write may not get.
+    """
     new = {write.key for write in writes if write.live is None}
+    edited, warnings = set[Key](), []
     for write in writes:
         key = write.key
         needed = {Key("", "Namespace", "", key.namespace), role_of(key, write.manifest), definition_of(write.resource)}
-        if new & (needed | _templates_of(write)):
+        needed |= _templates_of(write)
+        if new & needed:
             await check_verb(cluster, "patch" if write.live else "create", write.resource, key)
-            continue
-        try:
-            await send(cluster, write, dry_run=True)
-        except Gone as problem:
-            if problem.what != "namespace":
-                raise
-            remedy = f"run `kubectl create namespace {key.namespace}`"
-            raise Invalid(Reason.INVALID, f"{key}: its namespace does not exist: {remedy}") from problem
+        elif warning := await _dry_run(cluster, write, edited & needed):
+            warnings.append(warning)
+        if write.changes:
+            edited.add(key)
+    return warnings
+
+
+async def _dry_run(cluster: Cluster, write: Write, awaited: set[Key]) -> str:
+    key = write.key
+    try:
+        await send(cluster, write, dry_run=True)
+    except Gone as problem:
+        if problem.what != "namespace":
+            raise
+        remedy = f"run `kubectl create namespace {key.namespace}`"
+        raise Invalid(Reason.INVALID, f"{key}: its namespace does not exist: {remedy}") from problem
+    except (Invalid, Blocked) as problem:
+        # A field that the schema lacks is wrong whichever fields the object still has.
+        is_about_values = isinstance(problem, Rejected) or problem.reason == Reason.REFUSED
+        if awaited and (is_about_values or isinstance(problem, Invalid)):
+            cause = f"it precedes the change of {min(awaited)}"
+        elif is_about_values and write.live and needs_migration(write.live, write.manifest):
+            cause = "it keeps the fields of an earlier kubectl command, which the real write removes"
+        else:
+            raise
+        return f"{key} is not checked: the API server has refused its dry run, perhaps only because {cause}: {problem}"
+    return ""
 
 
 def _templates_of(write: Write) -> set[Key]:

@@ -7,6 +7,7 @@ from typing import TypeVar
 
 import orjson
 
+from apis.kind import find
 from apis.meta import Key, Manifest, Ref, text_at
 from apis.problems import Gone, Stale
 from apis.values import value_class
@@ -24,7 +25,7 @@ from policy.apply.field_managers import (
 )
 from policy.apply.offer import is_offer
 from policy.apply.planned_state import check_as_planned
-from policy.rbac.generated import FINALIZER
+from policy.rbac.generated import FINALIZER, is_generated
 from policy.rbac.permissions import BINDINGS
 
 T = TypeVar("T")
@@ -69,7 +70,7 @@ async def apply(cluster: Cluster, write: Write, *, is_bound: bool = True) -> Man
 
     async def attempt() -> Manifest:
         if is_bound:
-            live = await read_as_planned(cluster, write.resource, key, write.live)
+            live = await read_as_planned(cluster, write)
         else:
             live = await cluster.get(write.resource, key.namespace, key.name)
         if live is None:
@@ -93,15 +94,17 @@ async def apply(cluster: Cluster, write: Write, *, is_bound: bool = True) -> Man
     return applied
 
 
-async def read_as_planned(cluster: Cluster, resource: Resource, key: Key, planned: Manifest | None) -> Manifest | None:
+async def read_as_planned(cluster: Cluster, write: Write) -> Manifest | None:
     """The live object. Raises Blocked if a user has created, changed or deleted it since the plan."""
+    key = write.key
     try:
-        live = await cluster.get(resource, key.namespace, key.name)
+        live = await cluster.get(write.resource, key.namespace, key.name)
     except Gone:
-        if planned is not None:
+        if write.live is not None:
             raise
         live = None  # the files have its CRD
-    check_as_planned(key, planned, live)
+    is_ordinary = (find(key.group, key.kind) is None or key.kind == "Tenant") and not is_generated(write.manifest)
+    check_as_planned(key, write.live, live, write.manifest if is_ordinary else None)
     return live
 
 

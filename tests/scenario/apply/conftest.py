@@ -1,14 +1,17 @@
 """A controller with the shipped roles, and a user's terminal."""
 
 from dataclasses import replace
+from pathlib import Path
 from unittest.mock import patch
 
 import pytest
+import yaml
 
 from manager.client.apply import following
 from tests.scenario.apply.user import User
 from tests.support import stage as stages
 from tests.support.embedded import beside
+from tests.support.kubectl import Kubectl
 from tests.support.process import place
 
 
@@ -37,3 +40,15 @@ def admin(installation, stage, tmp_path):
 def impatient():
     """A context in which the first failure or wait ends a command."""
     return patch.object(following, "PATIENCE", 0)
+
+
+@pytest.fixture
+def run_kubectl(admin, kubectl, tmp_path):
+    """Runs kubectl as the administrator, with these manifests in a file."""
+
+    def run(command, *manifests):
+        (tmp_path / "file.yaml").write_text(yaml.safe_dump_all(manifests))
+        output = Kubectl(kubectl, Path(admin.kubeconfig), tmp_path).run(f"{command} -f file.yaml")
+        assert output.code == 0, output
+
+    return run

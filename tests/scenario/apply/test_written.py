@@ -1,7 +1,7 @@
 """`apply` and `delete` write what the files and the plan say, and nothing that a colleague has changed since."""
 
 from contextlib import ExitStack, contextmanager, suppress
-from itertools import count
+from itertools import count, product
 from pathlib import Path
 from threading import current_thread, main_thread
 from unittest.mock import patch
@@ -16,7 +16,6 @@ from tests.scenario.apply.user import generated, parent_of, permitted
 from tests.scenario.transfer.comparison import content, differences
 from tests.scenario.transfer.manifests import draw
 from tests.support.api import ref
-from tests.support.kubectl import Kubectl
 from tests.support.scenario.generated_roles import are_guarded
 from tests.support.seed import FIRST_SEED
 from tests.support.stage import config_map
@@ -26,16 +25,6 @@ pytestmark = pytest.mark.e2e
 
 A, B = config_map("a"), config_map("b")
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-
-
-@pytest.fixture
-def run_kubectl(admin, kubectl, tmp_path):
-    def run(command, *manifests):
-        (tmp_path / "file.yaml").write_text(yaml.safe_dump_all(manifests))
-        output = Kubectl(kubectl, Path(admin.kubeconfig), tmp_path).run(f"{command} -f file.yaml")
-        assert output.code == 0, output
-
-    return run
 
 
 @pytest.mark.essential(only="apply")
@@ -135,6 +124,9 @@ class Claims:
         self.stage.becomes(self.parent, lambda live: "theirs" in str(live["status"]["processedItems"]))
         self.stage.there(ref("v1", CLAIM["kind"], "theirs", self.space))
 
+    def edit_key(self):
+        self.stage.api.merge_patch(self.source(), {"data": {"first": "2"}}).expect(200)
+
     def edit_parent(self):
         self.stage.api.merge_patch(self.parent, {"spec": {"resyncPeriod": "17m"}}).expect(200)
 
@@ -143,9 +135,11 @@ class Claims:
         return [(content(each), each["metadata"]["uid"], each["metadata"].get("deletionTimestamp")) for each in objects]
 
 
-@pytest.mark.soak(but="add_claim-source")
-@pytest.mark.parametrize("command", ["source", "parent", "delete"])
-@pytest.mark.parametrize("edit", ["add_claim", "edit_parent"])
+@pytest.mark.soak(but="edit_key-source")
+@pytest.mark.parametrize(
+    ("edit", "command"),
+    [("edit_key", "source"), ("edit_parent", "source"), *product(["add_claim", "edit_parent"], ["parent", "delete"])],
+)
 def test_nothing_is_written_after_an_edit_during_the_question(stage, admin, command, edit):
     it, states = Claims(stage, admin), []
 
@@ -163,7 +157,7 @@ def test_nothing_is_written_after_an_edit_during_the_question(stage, admin, comm
         output = admin.run("delete" if command == "delete" else "apply", *files, code=1)
     assert "nothing was written" in output
     assert states == [it.state()]
-    assert ("theirs" in output.partition("now also affects")[2]) == (edit == "add_claim" and command != "source")
+    assert ("theirs" in output.partition("now also affects")[2]) == (edit == "add_claim")
 
 
 def test_a_claim_that_enters_a_namespace_during_the_question_stops_its_removal(stage, admin):
