@@ -78,7 +78,8 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
             summary = "The exception has ended, but its earlier values have not returned yet."
             yield _exception(permit, summary, "Check that the controller runs.")
     elif is_blocked:
-        failure = of_condition(permit, ready, Urgency.FAILED, _command("show", permit), Places((permit.namespace,)))
+        urgency = Urgency.NOTE if is_superseded else Urgency.FAILED  # the other client's value is meant to win
+        failure = of_condition(permit, ready, urgency, _command("show", permit), Places((permit.namespace,)))
         remedy = "Correct the cause and retry the permit, or end it." if phase == Phase.FAILED else ""
         yield replace(failure, remedy=REQUEST_AGAIN if is_superseded else remedy)
     elif phase in UNDECIDED:

@@ -9,6 +9,7 @@ from apis.kind import Parent
 from manager.cli.permit.describe import facts
 from manager.permits.controller.events import notice
 from policy.findings.collect import findings
+from policy.findings.finding import Urgency
 from policy.permits.audit.activity import granted_by
 from policy.permits.audit.period import period_of
 from policy.permits.notifications.chat import calls_group
@@ -89,3 +90,4 @@ def test_status_lists_the_permit_until_its_end(seconds: int, expected: list[tupl
     permit = life.permit | {"status": life.status | {"records": {"count": 1}}}
     found = findings([Parent(KIND, permit)], life.now + timedelta(seconds=seconds))
     assert [(each.reason, each.remedy) for each in found] == expected
+    assert all(each.urgency is Urgency.NOTE for each in found)
