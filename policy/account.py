@@ -140,7 +140,7 @@ def impersonation_denial(account: Identity, home: str, accounts: Accounts, field
         other = f"set {field}.name to {' or '.join(sorted(names))}" if names else ""
     else:
         is_usable = (ACCOUNTS_NAMESPACE, "*") in entries and account.namespace != ACCOUNTS_NAMESPACE
-        other = f"set {field}.namespace to {ACCOUNTS_NAMESPACE}" if is_usable else ""
+        other = f"set {field}.namespace to {ACCOUNTS_NAMESPACE} and {field}.name to an unused name," if is_usable else ""
     named = f"{account.namespace}/{account.name}"
     allow = f"ask an administrator to add {named} to the chart value impersonation.serviceAccounts"
     if not accounts.impersonation:  # the roles may not be the chart's
@@ -178,8 +178,13 @@ def exposure(subject: Parent, owners: Mapping[str, str], accounts: Accounts | No
 
 def move_remedy(subject: Parent) -> str:
     """How a cluster-scoped subject gets a ServiceAccount that no team can use."""
-    field_path = f"spec.{account_field(subject)}.namespace"
-    return f"remove {field_path} and run `copyhold apply`, which creates one in {ACCOUNTS_NAMESPACE}"
+    return f"{own_account_edit(subject)} and run `copyhold apply`, which creates one in {ACCOUNTS_NAMESPACE}"
+
+
+def own_account_edit(subject: Parent) -> str:
+    """The edit that names a ServiceAccount for this subject alone. Under its present name, it could share one with others."""
+    path = f"spec.{account_field(subject)}"
+    return f"set {path}.name to {subject.kind.short_names[0]}-{subject.name}, remove {path}.namespace"
 
 
 def groups_of(user: str) -> list[str]:

@@ -83,7 +83,7 @@ def check_not_for_teams(parents: Sequence[Parent], accounts: Accounts) -> None:
 
 
 def _exposed(parent: Parent, fault: str) -> Blocked:
-    remedy = f"use the namespace {ACCOUNTS_NAMESPACE}, which is the default, or add --force"
+    remedy = f"use the namespace {ACCOUNTS_NAMESPACE} with a name that no other parent uses, or add --force"
     return Blocked(Reason.ACCOUNT_REFUSED, f"{parent}: spec.{account_field(parent)}: {fault}: {remedy}")
 
 

@@ -55,8 +55,10 @@ def test_the_service_account_of_teams_needs_force_and_is_reported(stage, admin, 
     assert "only the entry */copyhold-runner" in admin.run(export, code=1)
     admin.run(f"{export} --force")
     admin.run("apply --yes --force", parent)
-    assert "*/copyhold-runner" in stage.condition(parent, "AccountExposed")["message"]
-    admin.run("apply --yes", parent_of(stage, shop, config_map("a"), serviceAccount={"name": stage.name("app")}))
+    message, own = stage.condition(parent, "AccountExposed")["message"], f"gtr-{parent['metadata']['name']}"
+    assert "*/copyhold-runner" in message
+    assert f"set spec.serviceAccount.name to {own}, remove spec.serviceAccount.namespace and run `copyhold apply`" in message
+    admin.run("apply --yes", parent_of(stage, shop, config_map("a"), serviceAccount={"name": own}))
     assert "AccountExposed" not in str(stage.read(parent)["status"])
 
 

@@ -295,7 +295,7 @@ COMMAND_ROWS = {
             f"use the namespace {ACCOUNTS_NAMESPACE}": then(
                 lambda scene: write(scene, parent(scene, account=ACCOUNTS_NAMESPACE)), add()
             ),
-            "which is the default, or add --force": add("--force"),
+            "that no other parent uses, or add --force": add("--force"),
         },
     ),
     "apply without the permission to grant": row(
