@@ -1,6 +1,6 @@
 """Decides which permits share a target, and when one leaves it to another, so that access continues without a gap."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from datetime import datetime
 
 from apis.kind import Parent
@@ -61,6 +61,12 @@ def in_one_chain(permit: Parent, other: Parent) -> bool:
     if permit.namespace != other.namespace:
         return False
     return first_uid(permit) == first_uid(other) or are_linked_by_name(permit, other)
+
+
+def extended_owner(permit: Parent, managers: Iterable[str], parent_of: Callable[[str], Parent | None]) -> Parent | None:
+    """The earlier permit in the chain of a follow-up that is one of these field managers, if any."""
+    owners = (parent_of(manager.rpartition("/")[2]) for manager in sorted(managers))
+    return next((each for each in owners if each and each.traits.temporary and in_one_chain(permit, each)), None)
 
 
 def may_share(other: Parent, permit: Parent, desired: Desired) -> bool:

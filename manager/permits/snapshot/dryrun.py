@@ -39,6 +39,8 @@ from policy.permits.exceptions.other_tools import blocked_tools, refusal
 from policy.permits.exceptions.permit import has_record, record_after
 from policy.permits.exceptions.preview import override_texts, read_permission, replaced_managers
 from policy.permits.permissions.roles import BINDINGS, Binding
+from policy.permits.phases.extension import changed_target
+from policy.permits.succession import extended_owner
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.messages.remedies import field_taken
 from policy.plan.ownership.precedence import unforceable_conflicts
@@ -138,6 +140,8 @@ async def _dry_run_rows(
         if preview.problem is not None:
             _raise_if_transient(preview.problem)
         found = foreseen(decision, preview)
+        if found["verb"] == "Conflict" and (earlier := extended_owner(parent, preview.taken.values(), plan_ctx.parent_of)):
+            return found | {"message": f"{decision.key}: {changed_target(parent, earlier)}"}
         if preview.result is None or preview.found is None or "message" in found:
             return found
         async with slots:

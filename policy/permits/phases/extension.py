@@ -5,6 +5,7 @@ from datetime import datetime, timedelta
 
 from apis.copyhold.permitstatus import Phase
 from apis.intent import Deletion
+from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref, text_at
 from policy.kube.contents import is_generated, is_stateless
 from policy.kube.timestamps import parse_time
@@ -64,6 +65,18 @@ def not_continued(request: Manifest) -> str:
     """Why a follow-up fails although its dry run succeeds. Empty if it continues all data."""
     dropped = some(request.get("replaces") or (), 3)
     return dropped and f"the follow-up cannot continue {dropped}, which the template now omits, renames or skips"
+
+
+def changed_target(permit: Parent, earlier: Parent) -> str:
+    """Why a follow-up cannot continue a target of an earlier permit, and what its requester can do."""
+    until = text_at(earlier.status, "active", "until") or "its end"
+    has_other_reason = text_at(permit.object, "spec", "reason") != text_at(earlier.object, "spec", "reason")
+    same_reason = "if it contains the reason, extend without --reason; otherwise " if has_other_reason else ""
+    return (
+        f"the follow-up renders it differently, and permit {earlier.name} keeps its values until {until}: {same_reason}"
+        f"request a new permit after that time, or first run `copyhold permit expire {earlier.name} -n {earlier.namespace}`, "
+        "which ends the access and deletes the permit's objects at once"
+    )
 
 
 def data_deadline(request: Manifest, data: Sequence[Key]) -> str:

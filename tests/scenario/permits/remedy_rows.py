@@ -137,6 +137,50 @@ def template_edited(desk: Desk) -> None:
     desk.grant()
 
 
+def extended_with_a_changed_role(desk: Desk) -> None:
+    """The template's Role has a fixed name, and gains a verb while the permit is Active."""
+    permits, rule = desk.permits, {"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}
+    role = ref(f"{RBAC}/v1", "Role", "reader", permits.home)
+    permits.bound("alice", "copyhold-permit-requester")
+
+    def offer(*verbs: str) -> None:
+        permits.stage.edit(desk.template, resources=[{"targets": [role | {"rules": [rule | {"verbs": list(verbs)}]}]}])
+        permits.stage.ready(desk.template)
+
+    offer("get")
+    first = permits.reaches(permits.approve(permits.asked(desk.template, duration="1h")), "Active")
+    offer("get", "list")
+    failed = permits.asked(desk.template, "Failed", duration="1h", extends=first["metadata"]["name"])
+    desk.follow(failed["status"]["failure"]["message"], permits.alice)
+    permits.stage.gone(role)
+    desk.grant()
+
+
+def extended_with_another_reason(desk: Desk) -> None:
+    """A target contains the reason. The follow-up keeps the earlier text, until an edit of the template renders it again."""
+    permits = desk.permits
+    note = ref("v1", "ConfigMap", "note", permits.home) | {"data": {"reason": "{{ request.reason }}"}}
+    permits.stage.edit(desk.template, resources=[{"targets": [note]}])
+    permits.stage.ready(desk.template)
+    first = permits.reaches(permits.approve(permits.asked(desk.template, duration="1h", reason="first")), "Active")
+
+    def extend(word: str, phase: str, flags: str = "") -> Manifest:
+        name = permits.stage.name(word)
+        desk.run(
+            f"permit extend {first['metadata']['name']} -n {permits.home} --duration 1h --name {name} {flags}", permits.alice
+        )
+        permits.stage.made.append(permit := permits.reaches(ref(VERSION, "ResourcePermit", name, permits.home), phase))
+        return permit
+
+    kept = extend("kept", "Requested", "--reason second")
+    assert kept["spec"]["reason"] == "second"
+    assert kept["status"]["request"]["resources"][0]["targets"][0]["data"] == {"reason": "first"}
+    permits.stage.edit(desk.template, maxDuration="8h")
+    permits.stage.ready(desk.template)
+    desk.hears(extend("other", "Failed", "--reason second")["status"]["failure"]["message"])
+    permits.approve(extend("same", "Requested"))
+
+
 def roles_of_a_permit(desk: Desk) -> None:
     """The file has the permit without its template."""
     line = f"rbac -f {desk.file(desk.request())}"
@@ -152,5 +196,7 @@ PERMIT_ROWS: dict[str, Callable[[Desk], None]] = {
     "To end the permit, run: copyhold permit expire ": deleted_target,
     "wait for its end, or run `copyhold permit expire ": template_in_use,
     "keeps its earlier snapshot: to end it, run `copyhold permit expire ": template_edited,
+    "after that time, or first run `copyhold permit expire ": extended_with_a_changed_role,
+    "if it contains the reason, extend without --reason": extended_with_another_reason,
     "add its file with -f, or use --context": roles_of_a_permit,
 }
