@@ -78,6 +78,7 @@ class WiredController(Controller):
                 watch_accounts=lambda changed, listed: self.informers.accounts(changed, listed),
             )
             reconcilers[PERMIT] = PermitReconciler(replace(permits, keep_for=settings.permit_keep_for or ""), now)
+            self._roles.role_changed = templates.role_changed
             status_loops.append(templates)
             tasks.append(partial(keeping_keys, permits.keyring))
             if (notifier := permits.notifier) is not None and (settings.kinds is None or PERMIT in settings.kinds):

@@ -82,6 +82,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         """`report` queues the status of the parent with this UID."""
         super().__init__(cluster, cache, elector, now)
         self._report = report
+        self.role_changed: Callable[[Key, Key], None] = lambda _role, _parent: None
         self._queue = Queue(tenant=lambda key: tenant_at(key.namespace, cache.tenancy))
         self._checks = PruneRoleChecks(cluster, cache, now)
         self._outdated: dict[Key, tuple[str, datetime]] = {}  # the UID, and when this replica first saw it deleted or replaced
@@ -97,6 +98,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         is_present = event.type != "DELETED" and is_generated(event.object)
         if not is_present and key not in self._cache.roles:
             return
+        self.role_changed(key, parent)
         self._queue_prune_role(key)
         roles = self._cache.roles_by_parent.setdefault(parent, set())
         if is_present:

@@ -74,6 +74,11 @@ class Runners:
         if not await may_impersonate(self._cluster, check.runner):
             self._check_again(uid)
 
+    def usable(self, uid: str) -> Identity | None:
+        """The runner of a template, unless its last check has found a problem."""
+        check = self._checks.get(uid)
+        return check.runner if check and not check.problem else None
+
     def forget(self, uid: str) -> None:
         """Drop the check of a template."""
         self._checks.pop(uid, None)

@@ -12,7 +12,7 @@ from time import monotonic
 import structlog
 
 from apis.kind import Parent
-from apis.meta import Manifest, split_api_version
+from apis.meta import Key, Manifest, Ref, split_api_version
 from apis.problems import Blocked, Problem
 from apis.reasons import Reason
 from manager.apimachinery.crd.structural import from_crd_version
@@ -20,14 +20,17 @@ from manager.apimachinery.kinds import openapi
 from manager.apimachinery.meta.schema import Schema, atomic_fields
 from manager.common.pacing import paced
 from manager.controller.cache import Cache
+from manager.controller.queue import Queue
 from manager.controller.status_loop import StatusLoop
 from manager.dryrun.template_outline import outlined
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
 from manager.kube.permissions import is_allowed, review_status
 from manager.kube.resources import CRDS, QUOTAS, RBAC_RESOURCES
+from manager.permits.controller.runner_access import RunnerAccess
 from manager.permits.controller.runners import Runners
 from manager.permits.validation.template import GLOBAL, KINDS, selects
+from policy.fairness import tenant_at
 from policy.permits.phases.schedule import UNDECIDED
 from policy.permits.templates.template_warnings import (
     WARNINGS,
@@ -55,7 +58,10 @@ MAX_NAMESPACES = 20
 
 
 class TemplateChecks(StatusLoop[str]):
-    """The warnings of each template, by UID. `report` queues a template whose warnings have changed."""
+    """The warnings of each template, by UID. `report` queues a template whose warnings have changed.
+
+    The entry `Forbidden` is more than a warning: the runner may not write the targets, so the template is not Ready.
+    """
 
     def __init__(
         self,
@@ -68,6 +74,10 @@ class TemplateChecks(StatusLoop[str]):
     ) -> None:
         super().__init__(cluster, cache, elector, now)
         self._runners, self._report = runners, report
+        self._queue = Queue(tenant=self._tenant)
+        self._access: dict[str, RunnerAccess] = {}
+        self._search_due: dict[str, float] = {}  # when all namespaces may be searched for the runner's permissions
+        self._uids: dict[Key, str] = {}
         self._templates: dict[str, Manifest] = {}  # the last valid version
         self._warnings: dict[str, dict[str, str]] = {}
         self._shortages: dict[str, str] = {}
@@ -77,15 +87,33 @@ class TemplateChecks(StatusLoop[str]):
         """Check a valid template from now on. Returns its warnings by type: until the first result, those in its status."""
         uid = template["metadata"]["uid"]
         if self._templates.get(uid, {}).get("spec") != template["spec"]:
-            self._templates[uid] = template
+            self._templates[uid], self._access[uid], self._uids[Ref.of(template).key] = template, RunnerAccess(template), uid
+            self._search_due[uid] = monotonic() + PERIOD / 2  # a tool may apply the roles after the template
+            self._warnings.get(uid, {}).pop(Reason.FORBIDDEN, None)
             self.changed(uid)
-        stored = (template.get("status") or {}).get("conditions") or ()
-        return self._warnings.setdefault(uid, {each["type"]: each["message"] for each in stored if each["type"] in WARNINGS})
+        status = template.get("status") or {}
+        is_current = status.get("observedGeneration") == template["metadata"].get("generation")
+        kept = (*WARNINGS, Reason.FORBIDDEN) if is_current else WARNINGS
+        stored = {each["type"]: each["message"] for each in status.get("conditions") or () if each["type"] in kept}
+        return self._warnings.setdefault(uid, stored)
+
+    def role_changed(self, role: Key, template: Key) -> None:
+        """Check a template at once if its runner lacks permissions, because this generated role or binding may grant them."""
+        uid = self._uids.get(template, "")
+        if Reason.FORBIDDEN in self._warnings.get(uid, ()):
+            self._access[uid].likely = role.namespace or self._access[uid].likely
+            self.changed(uid)
 
     def untrack(self, uid: str) -> None:
         """Stop checking a template."""
-        self._templates.pop(uid, None)
-        self._warnings.pop(uid, None)
+        if (template := self._templates.pop(uid, None)) and self._uids.get(key := Ref.of(template).key) == uid:
+            del self._uids[key]
+        for known in (self._warnings, self._access, self._search_due):
+            known.pop(uid, None)
+
+    def _tenant(self, uid: str) -> str:
+        namespace = self._templates[uid]["metadata"].get("namespace", "") if uid in self._templates else ""
+        return tenant_at(namespace, self._cache.tenancy)
 
     def _get(self, key: str) -> Manifest | None:
         return self._templates.get(key) if self._elector.holds(key) else None
@@ -97,6 +125,7 @@ class TemplateChecks(StatusLoop[str]):
         self.later(key, PERIOD)
         try:
             await self._runners.recheck(key, older_than=PERIOD / 2)
+            await self._check_access(key)
             self._store(key, Reason.REVIEWER_ROLE_MISSING, await self._check_approvers(manifest))
             self._store(key, Reason.JOB_QUOTA_LOW, await self._check_quotas(manifest))
             self._store(key, Reason.PRUNE_ROLE_MISSING, await self._check_revocation(manifest))
@@ -109,6 +138,21 @@ class TemplateChecks(StatusLoop[str]):
         if warnings is not None and warnings.get(reason, "") != message:
             self._warnings[uid] = {type_: text for type_, text in (warnings | {reason: message}).items() if text}
             self._report(uid)
+
+    async def _check_access(self, uid: str) -> None:
+        """Tenants can forge roles, so a check between two periods tries one namespace, and can only end a denial."""
+        access, runner = self._access.get(uid), self._runners.usable(uid)
+        if access is None or runner is None:
+            return
+        is_due = monotonic() >= self._search_due[uid]
+        if is_due:
+            self._search_due[uid] = monotonic() + PERIOD / 2
+        elif Reason.FORBIDDEN not in self._warnings[uid]:
+            return
+        namespaces = await self._namespaces(access.template)
+        denial = await access.denial(self._cluster, runner, namespaces if is_due else access.ordered(namespaces)[:1])
+        if self._access.get(uid) is access and (is_due or not denial):
+            self._store(uid, Reason.FORBIDDEN, denial)
 
     async def _check_approvers(self, template: Manifest) -> str:
         approvals = template["spec"].get("approvals") or {}

@@ -6,8 +6,8 @@ from datetime import datetime
 from typing import Any
 
 from apis.kind import Parent
-from apis.meta import Manifest
-from apis.problems import Blocked, Invalid
+from apis.meta import Key, Manifest
+from apis.problems import Blocked, Forbidden, Invalid
 from apis.reasons import Reason
 from manager.controller.cache import Cache
 from manager.controller.status_loop import StatusLoop
@@ -71,6 +71,11 @@ class PermitTemplateLoop(StatusLoop[str]):
             if template["kind"] == GLOBAL:
                 self.changed(uid)
 
+    def role_changed(self, role: Key, owner: Key) -> None:
+        """Handle an event of a generated role or binding."""
+        if self._checks:
+            self._checks.role_changed(role, owner)
+
     def _get(self, key: str) -> Manifest | None:
         """A template of another replica counts as deleted. Its old metric would otherwise hide that replica's result."""
         return self._cache.templates.get(key) if self._elector.holds(key) else None
@@ -81,9 +86,11 @@ class PermitTemplateLoop(StatusLoop[str]):
 
     async def _settle(self, key: str, manifest: Manifest) -> None:
         problem = await self._validate(key, manifest) or await self._runner_problem(manifest)
+        found = dict(self._checks.track(manifest) if self._checks and problem is None else {})
+        if denial := found.get(Reason.FORBIDDEN):
+            problem = Forbidden(f"{KINDS[manifest['kind']].title(manifest)}: {FIELD}: {denial}")
         self._reported[key] = manifest
         self._ready(manifest, problem is None)
-        found = dict(self._checks.track(manifest) if self._checks and problem is None else {})
         if exposed := exposure(Parent(KINDS[manifest["kind"]], manifest), self._cache.tenancy.owner, self._accounts):
             found[Reason.ACCOUNT_EXPOSED] = exposed
         status = template_status(manifest, problem, self._cache.namespaces, format_time(self._now()), found)

@@ -48,8 +48,8 @@ def generate(seed, plots=3, extra=12):
     return [thread.pop(0) for thread in turns]
 
 
-def play(server, folder, history, *, strict=False):
-    """Perform a history on a new cluster. Returns a Failure or None. Only with `strict` is a known fault a failure."""
+def play(server, folder, history):
+    """Perform a history on a new cluster. Returns a Failure or None."""
     history = [burst for burst in history if burst]
     with site(server, folder) as here:
         world, has_defaults = World(), history[:1] == [(("defaults",),)]
@@ -58,15 +58,14 @@ def play(server, folder, history, *, strict=False):
         here.settle()
         for at, ((name, *arguments),) in list(enumerate(history))[has_defaults:]:
             STEPS[name][0](here, world, *arguments)
-            if found := _lasting(here, world, strict):
+            if found := _lasting(here, world):
                 return Failure("\n".join(f"invariant {each}" for each in found), history[: at + 1], "\n".join(here.log))
     return None
 
 
-def _lasting(here, world, strict):
+def _lasting(here, world):
     def violations():
-        found = (each for invariant in INVARIANTS for each in invariant(here, world))
-        return [each for each in found if strict or not each.startswith(tuple(world.tolerated))]
+        return [each for invariant in INVARIANTS for each in invariant(here, world)]
 
     for seconds in RETRIES:
         here.settle(seconds)

@@ -120,9 +120,9 @@ class Site:
         """A monotonic clock with these jumps."""
         return monotonic() + self.seconds()
 
-    def queue(self, *arguments):
+    def queue(self, *arguments, **options):
         """A work queue whose timers follow the jumps."""
-        self.queues.append(Queue(*arguments))
+        self.queues.append(Queue(*arguments, **options))
         return self.queues[-1]
 
     def settle(self, *jumps):
@@ -166,8 +166,9 @@ def site(server, folder):
     with ExitStack() as stack:
         access = stack.enter_context(beside(server) if server.programs else EmbeddedServer(plain=True)).access
         made = Site(access, stack.enter_context(Api(access.plain or access.url, access.ca, access.token)), folder)
-        for module in ("controller", "status_loop"):
-            stack.enter_context(patch(f"manager.controller.{module}.Queue", made.queue))
-        stack.enter_context(patch("manager.permits.controller.runners.monotonic", made.monotonic))
+        for module in ("controller.controller", "controller.status_loop", "permits.controller.template_checks"):
+            stack.enter_context(patch(f"manager.{module}.Queue", made.queue))
+        for module in ("runners", "template_checks"):
+            stack.enter_context(patch(f"manager.permits.controller.{module}.monotonic", made.monotonic))
         stack.callback(made.replica.stop)
         yield made

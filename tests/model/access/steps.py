@@ -20,7 +20,6 @@ STEPS = {}
 
 YES = f"--yes --timeout {scaled(10):.0f}"
 NAMES, REQUESTERS, TEMPLATES = ("deny", "web"), ("blog-editor", "shop-editor"), ("sandbox", "offer", "emergency")
-UNBOUND = f"4: {TEMPLATE} {{}} is Ready, but its ServiceAccount may not"
 
 
 def step(*values):
@@ -126,14 +125,12 @@ def sweep(site, world, user):
 def unbind(site, world, template):
     """The admin of `shop` deletes the binding of a template's runner."""
     site.as_("shop-admin").delete(manifests.runner_binding(template)).expect(200, 404)
-    world.tolerated.add(UNBOUND.format(template))
     world.was_unbound |= template == "sandbox"
 
 
 @step(("emergency", "sandbox"))
 def rebind(site, world, template):
     site.put(manifests.runner_binding(template))
-    world.tolerated.discard(UNBOUND.format(template))
 
 
 @step((*REQUESTERS, "shop-admin"))

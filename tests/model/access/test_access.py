@@ -28,11 +28,8 @@ REGRESSIONS = {
     "finalizer": "request blog-editor emergency; approve; finalize blog-editor; unbind emergency; wait 70",
     "overlooked_account": "defaults; apply shop-editor tools/runner; harden",
     "runner_of_a_team": "apply quota shop/copyhold-runner",
+    "runner_without_its_binding": "unbind emergency",
 }
-KNOWN_FAULTS = {
-    "a_template_stays_ready_without_the_binding_of_its_runner": "unbind emergency",
-}
-"""The other histories tolerate these faults. After a fix, move the history to `REGRESSIONS`, and remove its `tolerated` entry."""
 
 REPLAYED = {"history": os.environ[VARIABLE]} if VARIABLE in os.environ else REGRESSIONS
 
@@ -59,12 +56,6 @@ def test_a_replayed_history_keeps_the_invariants(server, tmp_path, name):
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + (40 if FULL else 8)))
 def test_a_generated_history_keeps_the_invariants(server, tmp_path, seed):
     check(server, tmp_path, generate(seed), shorten=not server.programs)
-
-
-@pytest.mark.e2e
-@pytest.mark.parametrize("name", KNOWN_FAULTS)
-def test_a_known_fault_still_breaks_an_invariant(embedded, tmp_path, name):
-    assert play(embedded, tmp_path, parse(KNOWN_FAULTS[name]), strict=True)
 
 
 @pytest.mark.e2e

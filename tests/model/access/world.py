@@ -27,7 +27,6 @@ class World:
     context: str = "first"  # the ConfigMap that the template `sandbox` reads
     allowed: dict[str, str] = field(default_factory=lambda: {"first": "a", "second": "b"})  # the Secret in each ConfigMap
     permits: list[Permit] = field(default_factory=list)
-    tolerated: set[str] = field(default_factory=set)  # how the violations of known faults begin
     was_unbound: bool = False  # whether the runner of `sandbox` has ever lost its binding
     protected: set[str] = field(default_factory=set)  # the UIDs of the targets that a Ready parent of the platform has had
 

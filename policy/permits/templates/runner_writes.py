@@ -1,0 +1,76 @@
+"""The writes that each permit of a template needs, as far as they are known without a request.
+
+A template that is not Ready refuses all requests. A target therefore counts only if a denial proves that its permits would fail.
+"""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from apis.intent import Identity
+from apis.meta import Manifest, text_at
+from apis.values import value_class
+from policy.plan.messages.denials import see_rbac
+from policy.rbac.needs import Outline, target_kind, targets_of
+from policy.rbac.placeholders import is_fixed, placeholder
+
+LIMIT = 5
+"""How many targets are checked, and how many values of a parameter. A tenant chooses the size of a template."""
+
+_NAMES_OF_REQUESTS = (placeholder("request.name"), placeholder("request.username"))
+_OWN_NAMESPACE = ("", placeholder("request.namespace"))
+
+
+@value_class
+class Write:
+    """The runner must be able to patch one of the `names` in one of the `namespaces`.
+
+    The name "" stands for all. Without `namespaces`, the target is in the namespace of the permit.
+    """
+
+    api_version: str
+    kind: str
+    names: tuple[str, ...]
+    namespaces: tuple[str, ...]
+
+
+def needed_writes(written: Outline, outlined: Outline) -> list[tuple[Write, ...]]:
+    """Each entry has the writes of which the runner needs one. `outlined` has placeholders, and the documents of each `template`.
+
+    The `targets` without a condition are always applied. If there are none, a permit needs one of the other targets.
+    """
+    always = [
+        replace(masked, targets=masked.targets[: len(group.targets)])
+        for group, masked in zip(written.groups, outlined.groups, strict=True)
+        if not group.policy.condition
+    ]
+    if certain := list(dict.fromkeys(filter(None, _writes(replace(outlined, groups=tuple(always)))))):
+        return [(each,) for each in certain[:LIMIT]]
+    possible = list(dict.fromkeys(_writes(outlined)))
+    return [tuple(filter(None, possible))] if 0 < len(possible) <= LIMIT and None not in possible else []
+
+
+def _writes(outline: Outline) -> Iterator[Write | None]:
+    return (_write(target, outline) for group in outline.groups for target in targets_of(group))
+
+
+def _write(target: Manifest, outline: Outline) -> Write | None:
+    """None if a role could list values that the template does not show."""
+
+    def values(text: str) -> tuple[str, ...]:
+        found = (text,) if is_fixed(text) else outline.choices.get(text, ())
+        return found if len(found) <= LIMIT else ()
+
+    name, namespace = (text_at(target, "metadata", field) for field in ("name", "namespace"))
+    names = ("",) if any(each in name for each in _NAMES_OF_REQUESTS) else values(name)
+    namespaces = () if namespace in _OWN_NAMESPACE else values(namespace)
+    if not (target_kind(target) and name and names and (namespaces or namespace in _OWN_NAMESPACE)):
+        return None
+    return Write(target["apiVersion"], target["kind"], names, namespaces)
+
+
+def write_denial(runner: Identity, write: Write, argument: str) -> str:
+    """The message for a write that the runner may make nowhere. `argument` names the template in a command."""
+    return (
+        f"ServiceAccount {runner.namespace}/{runner.name} may not patch the template's {write.kind}, so each permit would fail: "
+        f"bind a role with the verbs get, create, patch and delete to it{see_rbac(argument)}"
+    )
