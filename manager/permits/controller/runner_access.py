@@ -50,7 +50,10 @@ class RunnerAccess:
         places = self.ordered(write.namespaces or namespaces) if resource.namespaced else [""]
         for namespace, name in product(places, write.names):
             target = {"group": resource.group, "resource": resource.plural, "namespace": namespace, "name": name}
-            if await is_allowed_for(cluster, runner, target | {"verb": "patch"}):
+            for verb in write.verbs:
+                if not await is_allowed_for(cluster, runner, target | {"verb": verb}):
+                    break
+            else:
                 if resource.namespaced and not write.namespaces:
                     self.likely = namespace
                 return True

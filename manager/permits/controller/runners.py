@@ -46,12 +46,16 @@ class Runners:
         self._checks: dict[str, _Check] = {}
         self._templates: Index[Identity] = Index()
 
+    def runner_of(self, template: Manifest) -> Identity:
+        """The runner of a valid template. Raises Blocked if there is none, or if it is refused."""
+        home, named = template["metadata"].get("namespace", ""), template["spec"].get("impersonation")
+        return resolve_account(named and Identity(home or named["namespace"], named["name"]), home, self._accounts, FIELD)
+
     async def problem(self, template: Manifest) -> Blocked | None:
         """Why the runner of a valid template cannot be used. Raises Unavailable."""
-        uid, home = template["metadata"]["uid"], template["metadata"].get("namespace", "")
-        named = template["spec"].get("impersonation")
+        uid = template["metadata"]["uid"]
         try:
-            runner = resolve_account(named and Identity(home or named["namespace"], named["name"]), home, self._accounts, FIELD)
+            runner = self.runner_of(template)
         except Blocked as problem:
             return problem
         self._watch(self._on_event, self._on_list)
@@ -73,11 +77,6 @@ class Runners:
             return
         if not await may_impersonate(self._cluster, check.runner):
             self._check_again(uid)
-
-    def usable(self, uid: str) -> Identity | None:
-        """The runner of a template, unless its last check has found a problem."""
-        check = self._checks.get(uid)
-        return check.runner if check and not check.problem else None
 
     def forget(self, uid: str) -> None:
         """Drop the check of a template."""

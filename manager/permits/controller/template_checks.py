@@ -141,15 +141,14 @@ class TemplateChecks(StatusLoop[str]):
 
     async def _check_access(self, uid: str) -> None:
         """Tenants can forge roles, so a check between two periods tries one namespace, and can only end a denial."""
-        access, runner = self._access.get(uid), self._runners.usable(uid)
-        if access is None or runner is None:
+        if (access := self._access.get(uid)) is None:
             return
         is_due = monotonic() >= self._search_due[uid]
         if is_due:
             self._search_due[uid] = monotonic() + PERIOD / 2
         elif Reason.FORBIDDEN not in self._warnings[uid]:
             return
-        namespaces = await self._namespaces(access.template)
+        runner, namespaces = self._runners.runner_of(access.template), await self._namespaces(access.template)
         denial = await access.denial(self._cluster, runner, namespaces if is_due else access.ordered(namespaces)[:1])
         if self._access.get(uid) is access and (is_due or not denial):
             self._store(uid, Reason.FORBIDDEN, denial)

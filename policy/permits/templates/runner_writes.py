@@ -6,7 +6,7 @@ A template that is not Ready refuses all requests. A target therefore counts onl
 from collections.abc import Iterator
 from dataclasses import replace
 
-from apis.intent import Identity
+from apis.intent import Creation, Identity
 from apis.meta import Manifest, text_at
 from apis.values import value_class
 from policy.plan.messages.denials import see_rbac
@@ -22,7 +22,7 @@ _OWN_NAMESPACE = ("", placeholder("request.namespace"))
 
 @value_class
 class Write:
-    """The runner must be able to patch one of the `names` in one of the `namespaces`.
+    """The runner needs the `verbs` on one of the `names` in one of the `namespaces`.
 
     The name "" stands for all. Without `namespaces`, the target is in the namespace of the permit.
     """
@@ -31,6 +31,7 @@ class Write:
     kind: str
     names: tuple[str, ...]
     namespaces: tuple[str, ...]
+    verbs: tuple[str, ...]
 
 
 def needed_writes(written: Outline, outlined: Outline) -> list[tuple[Write, ...]]:
@@ -50,10 +51,10 @@ def needed_writes(written: Outline, outlined: Outline) -> list[tuple[Write, ...]
 
 
 def _writes(outline: Outline) -> Iterator[Write | None]:
-    return (_write(target, outline) for group in outline.groups for target in targets_of(group))
+    return (_write(target, group.policy.creation, outline) for group in outline.groups for target in targets_of(group))
 
 
-def _write(target: Manifest, outline: Outline) -> Write | None:
+def _write(target: Manifest, creation: Creation, outline: Outline) -> Write | None:
     """None if a role could list values that the template does not show."""
 
     def values(text: str) -> tuple[str, ...]:
@@ -65,12 +66,13 @@ def _write(target: Manifest, outline: Outline) -> Write | None:
     namespaces = () if namespace in _OWN_NAMESPACE else values(namespace)
     if not (target_kind(target) and name and names and (namespaces or namespace in _OWN_NAMESPACE)):
         return None
-    return Write(target["apiVersion"], target["kind"], names, namespaces)
+    verbs = ("create", "patch") if creation is Creation.OWNER else ("patch",)  # a prune role alone allows a patch
+    return Write(target["apiVersion"], target["kind"], names, namespaces, verbs)
 
 
 def write_denial(runner: Identity, write: Write, argument: str) -> str:
     """The message for a write that the runner may make nowhere. `argument` names the template in a command."""
     return (
-        f"ServiceAccount {runner.namespace}/{runner.name} may not patch the template's {write.kind}, so each permit would fail: "
+        f"ServiceAccount {runner.namespace}/{runner.name} may not apply the template's {write.kind}, so each permit would fail: "
         f"bind a role with the verbs get, create, patch and delete to it{see_rbac(argument)}"
     )

@@ -34,7 +34,7 @@ def test_a_global_template_is_ready_while_one_namespace_binds_its_runner(permits
         assert stage.condition(template)["status"] == "True"
         stage.delete(here)
         message = stage.ready(template, "False")["message"]
-        assert f"{runner.name} may not patch the template's ConfigMap, so each permit would fail: bind a role" in message
+        assert f"{runner.name} may not apply the template's ConfigMap, so each permit would fail: bind a role" in message
         assert message in permits.ask(template).expect(409).message
     version = stage.read(template)["metadata"]["resourceVersion"]
     manager = stage.manager(permits=True)
@@ -46,9 +46,10 @@ def test_a_global_template_is_ready_while_one_namespace_binds_its_runner(permits
 
 
 def test_the_printed_roles_make_a_template_ready_before_the_next_period(permits, server, tmp_path, monkeypatch):
-    stage = permits.stage
+    stage, pruning = permits.stage, {"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get", "patch", "delete"]}
+    stage.grant(stage.service_account("late"), [pruning], permits.home)  # a prune role outlasts the other roles
     with stage.stopped_manager(permits=True):
-        template = permits.template(impersonation={"name": stage.service_account("late").name})
+        template = permits.template(impersonation={"name": "late"})
         message = stage.ready(template, "False")["message"]
     monkeypatch.setattr(template_checks, "PERIOD", 3600)
     manager = stage.manager(permits=True)

@@ -75,7 +75,7 @@ def test_a_template_warns_until_its_targets_can_be_revoked_without_its_role(perm
     text = {"template": "apiVersion: v1\nkind: PodTemplate\nmetadata: {name: '{{ request.name }}'}"}
     safe = permits.global_template("safe", merged, binding)
     account = {"name": "generated", "namespace": permits.home}
-    stage.grant(stage.service_account("generated"), [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["patch"]}])
+    stage.grant(stage.service_account("generated"), [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}])
     generated = permits.global_template("generated", merged, group(config_map("a")), text, impersonation=account)
     listed = permits.global_template("listed", text)
     message = eventually(lambda: warnings(permits, generated))["PruneRoleMissing"]
