@@ -1,9 +1,12 @@
 """The request to reconcile, and the token that answers it."""
 
+import asyncio
+
 import pytest
 
 from apis.meta import REQUEST_RECONCILE
 from manager.controller import current_tenancy
+from manager.reconcile import reconciler
 from policy.agenda.requests import HANDLED
 from tests.support.api import eventually, ref
 from tests.support.edits import MISSING, OLD, Edits
@@ -88,3 +91,32 @@ def test_a_deleted_parent_answers_while_it_waits(stage):
     stage.api.delete(parent)
     assert answer(stage, parent, "1")["reason"] == "Deleting"
     stage.api.merge_patch(it.at(OLD), {"metadata": {"finalizers": None}}).expect(200)
+
+
+@pytest.mark.e2e
+def test_concurrent_requests_share_their_lists_of_namespaces(stage, monkeypatch):
+    """The first list lasts until each worker has a request, as in a large cluster."""
+    it = Edits(stage)
+    parents = [it.parent(f"p{number}", group(config_map(f"p{number}"))) for number in range(4)]
+    it.manager.idle()
+    arrived, lists, all_wait = [], [], asyncio.Event()
+    accept, read = reconciler.accept_request, current_tenancy.await_tenancy
+
+    async def arriving(ctx, state):
+        arrived.append(state.parent.uid)
+        if len(set(arrived)) == len(parents):
+            all_wait.set()
+        return await accept(ctx, state)
+
+    async def slow_list(*arguments):
+        lists.append(arguments)
+        await all_wait.wait()
+        await read(*arguments)
+
+    monkeypatch.setattr(reconciler, "accept_request", arriving)
+    monkeypatch.setattr(current_tenancy, "await_tenancy", slow_list)
+    for parent in parents:
+        send(stage, parent, "1")
+    for parent in parents:
+        stage.becomes(parent, lambda live: live["status"][HANDLED] == "1")
+    assert len(lists) == 2  # the first request is alone
