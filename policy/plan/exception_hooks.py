@@ -4,12 +4,20 @@ from collections.abc import Iterable
 from datetime import datetime
 from functools import cache
 from pkgutil import resolve_name
+from typing import NamedTuple
 
 from apis.kind import Parent
 from apis.meta import Key, Manifest
 from policy.plan.decision import Decision, Item, Owner
 from policy.plan.ownership.ranking import ParentOf
 from policy.plan.writing.apply_body import PreparedApply
+
+
+class RecordPatch(NamedTuple):
+    """A JSON patch of the records of permits. It may be sent only if a dry run of the patch `end` succeeds."""
+
+    operations: list[Manifest]
+    end: list[Manifest]  # the end of those permits with the new records; empty if it needs no check
 
 
 class ExceptionHooks:
@@ -31,9 +39,9 @@ class ExceptionHooks:
         """The body of the apply, given the result of its dry run."""
         return writing.body
 
-    def before_release(self, owner: Owner, found: Manifest) -> list[Manifest]:
+    def before_release(self, owner: Owner, found: Manifest) -> RecordPatch:
         """The patch that takes the parent out of the records of permits."""
-        return []
+        return RecordPatch([], [])
 
     def overridden_keys(self, before: Parent, after: Parent) -> Iterable[Key]:
         """The objects whose other parents must notice this change of the parent."""

@@ -12,6 +12,7 @@ from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.applying.ssa import (
     actor_for,
     check_unchanged,
+    dry_run_patch,
     patch,
     proof_for,
     read_unchanged_metadata,
@@ -68,9 +69,13 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
     """Release the parent's fields, and keep the object."""
     decision = await reclaim(options.cluster, owner, decision) or decision
     found = await read_for_release(options, owner, decision)
-    # The patch changes only a permit's record, which admission would refuse to a local parent.
-    rewriting = exception_hooks_of(owner).before_release(owner, found)
-    if rewritten := await patch(options.cluster, replace(owner, local=False), decision, rewriting):
+    rewriting, end = exception_hooks_of(owner).before_release(owner, found)
+    unrestricted = replace(owner, local=False)  # only a permit's record changes, which admission would refuse to a local parent
+    try:
+        await dry_run_patch(options.cluster, unrestricted, decision, end)
+    except Invalid:
+        return await leave_behind(options, owner, decision)
+    if rewritten := await patch(options.cluster, unrestricted, decision, rewriting):
         decision, found = rewritten, await read_for_release(options, owner, rewritten)
     safe = before_release(found, owner.manager, await _other_creators(options, decision))
     decision = await prepare_release(options, owner, decision, found, safe)

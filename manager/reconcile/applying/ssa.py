@@ -158,6 +158,15 @@ async def patch(cluster: Cluster, owner: Owner, decision: Decision, operations: 
     return replace(decision, item=replace(decision.item, live=observe(patched)))
 
 
+async def dry_run_patch(cluster: Cluster, owner: Owner, decision: Decision, operations: list[Manifest]) -> None:
+    """Send a JSON patch as a server-side dry run, unless it is empty. Raises the problems of `Cluster.apply`."""
+    if operations:
+        key, desired = decision.key, decision.item.desired
+        sensitive = desired is None or desired.write_options.secret
+        actor = actor_for(owner, decision)
+        await cluster.check_patch(resource_for(decision), key.namespace, key.name, operations, actor=actor, sensitive=sensitive)
+
+
 def must_read(decision: Decision, owner: Owner) -> bool:
     """Whether the request cannot be built without the live object."""
     return needs_live_object(decision) or (
@@ -217,7 +226,9 @@ def _contains_all(live: Container[object], entries: Iterable[object]) -> bool:
 async def send(cluster: Cluster, owner: Owner, writing: PreparedApply) -> Applied:
     """Send the preparatory patch, if any, and then the apply. Raises the problems of `Cluster.apply`."""
     if writing.whole is not None:
-        await _apply(cluster, owner, writing.decision, writing.whole, force=True, dry_run=True)
+        tried = await _apply(cluster, owner, writing.decision, writing.whole, force=True, dry_run=True)
+        if writing.end_patch is not None:
+            await dry_run_patch(cluster, owner, writing.decision, writing.end_patch(tried.object))
     patched = await patch(cluster, owner, writing.decision, list(writing.before)) if writing.before else None
     if patched is not None and patched.item.live is not None:
         metadata = writing.body["metadata"] | {"resourceVersion": patched.item.live.version}

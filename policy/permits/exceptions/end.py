@@ -6,7 +6,7 @@ One patch changes all values. The API server assigns them to Copyhold, so a seco
 from functools import reduce
 
 from apis.meta import OVERRIDDEN_PREFIX, Key, Manifest, Ref
-from policy.permits.exceptions.record import current, identity_of, is_client, owned_by, records_of
+from policy.permits.exceptions.record import Record, current, identity_of, is_client, owned_by, records_of
 from policy.plan.decision import Item, Owner
 from policy.ssa.entries import (
     PATCHER,
@@ -25,6 +25,7 @@ from policy.ssa.entries import (
 from policy.ssa.field_sets import (
     ANNOTATIONS,
     Field,
+    Fields,
     as_tree,
     containers_of,
     fields_of,
@@ -47,12 +48,17 @@ def ended(item: Item, owner: Owner, found: Manifest) -> Manifest:
     """The object with the earlier values, and without the fields that the permit has added."""
     if (record := records_of(found).get(owner.manager)) is None:
         return found
-    record = current(record, found, owner.manager)
-    others = fields_of(*(entry for entry in entries_of(found) if not is_own(entry, owner.manager)))
+    return restored(found, owner.manager, record, kept=fields_of(*_other_writers(item, owner, found)))
+
+
+def restored(found: Manifest, manager: str, record: Record, *, kept: Fields = frozenset()) -> Manifest:
+    """The object after the end of the permit with this field manager and this record. The `kept` fields do not change."""
+    record = current(record, found, manager)
+    others = fields_of(*(entry for entry in entries_of(found) if not is_own(entry, manager)))
     returning = (field for field, each in record.earlier.items() if each.value is not MISSING)
     staying = with_ancestors([*others, *returning, *record.superseded])
     containers = containers_of([*others, *record.earlier, *record.digests])
-    has_entry = entry_of(found, owner.manager) is not None
+    has_entry = entry_of(found, manager) is not None
 
     def stays(field: Field, rest: object) -> bool:
         if is_entry(field):
@@ -62,7 +68,7 @@ def ended(item: Item, owner: Owner, found: Manifest) -> Manifest:
         # While managedFields are intact, a key without an owner is a default.
         return any((*field, f"f:{key}") in staying for key in rest) if has_entry and isinstance(rest, dict) else bool(rest)
 
-    after, kept = found, fields_of(*_other_writers(item, owner, found))
+    after = found
     for field in sorted(record.earlier.keys() - kept, reverse=True):  # a map follows its keys
         if not stays(field, value_at(after, field)):
             after = with_value(after, field, record.earlier[field].value)

@@ -1,12 +1,15 @@
 """The parent's side of an exception: it writes to the permit's record what it would write to the object."""
 
+from collections.abc import Mapping
 from dataclasses import replace
 from datetime import datetime
+from functools import partial
 
 from apis.copyhold.globaltenantresource import KIND as GLOBAL
 from apis.kind import Parent
 from apis.meta import Manifest, Ref
 from apis.reasons import Reason
+from policy.permits.exceptions.end import restored
 from policy.permits.exceptions.recognition import exceptions_of
 from policy.permits.exceptions.record import (
     Earlier,
@@ -20,13 +23,13 @@ from policy.permits.exceptions.record import (
     records_of,
 )
 from policy.plan.decision import Decision, Item, Owner
-from policy.plan.exception_hooks import ExceptionHooks
+from policy.plan.exception_hooks import ExceptionHooks, RecordPatch
 from policy.plan.ownership.precedence import unforceable_conflicts
 from policy.plan.ownership.ranking import ParentOf
 from policy.plan.writing.apply_body import PreparedApply
-from policy.ssa.entries import entries_of, own_entry, pinned
+from policy.ssa.entries import entries_of, own_entry, pinned, with_entries
 from policy.ssa.field_sets import Field, fields_of, named, readable
-from policy.ssa.field_values import MISSING, stored_at
+from policy.ssa.field_values import MISSING, differences, stored_at
 from policy.ssa.merge_lists import merged_paths
 from policy.ssa.overriding import changed_fields, listed
 from policy.ssa.ownership import MANAGER_PREFIX, pointer
@@ -53,7 +56,7 @@ class ParentSide(ExceptionHooks):
         active = {override.hold.manager: override.active for override in decision.item.overrides}
         records = {manager: record for manager, record in records_of(found).items() if manager in active}
         changed = changed_fields(found, desired, fields_of(*entries_of(found)))
-        yielded, operations = set(), []
+        yielded, rewritten = set(), {}
         for manager, record in records.items():
             earlier = dict(record.earlier)
             for field in current(record, found, manager).digests.keys() & changed.union(earlier):
@@ -63,27 +66,32 @@ class ParentSide(ExceptionHooks):
                 earlier[field] = before if conflicts or is_merged else _applied(before, owner.parent, wanted)
                 if wanted is not MISSING and (active[manager] or conflicts):
                     yielded.add(field)
-            operations += _rewrite(found, manager, replace(record, earlier=earlier))
+            rewritten[manager] = replace(record, earlier=earlier)
 
+        operations = _rewrite(found, rewritten)
+        drops = any(_drops_value(records[manager], record) for manager, record in rewritten.items())
         return replace(
             writing,
             decision=replace(decision, left_out=Reason.OVERRIDDEN) if yielded else decision,
             body=left_out(writing.body, yielded),
             before=(*writing.before, *pinned(found, operations)),
             whole=writing.body if operations else None,
+            end_patch=partial(_end_patch, found, rewritten) if drops else None,
             previous=writing.previous.union(manager for manager in active if not active[manager]),
         )
 
-    def before_release(self, owner: Owner, found: Manifest) -> list[Manifest]:
+    def before_release(self, owner: Owner, found: Manifest) -> RecordPatch:
         """A value that only this parent owns does not return."""
         name = owner_of(own_entry(owner.manager, ""))
         merged = named(*merged_paths(found, owner.parent))
-        operations = []
-        for manager, record in records_of(found).items():
+        records, rewritten = records_of(found), {}
+        for manager, record in records.items():
             own = {field: each for field, each in record.earlier.items() if name in each.owners and field not in merged}
             released = {field: _applied(each, name, MISSING) for field, each in own.items()}
-            operations += _rewrite(found, manager, replace(record, earlier={**record.earlier, **released})) if own else []
-        return pinned(found, operations)
+            if released:
+                rewritten[manager] = replace(record, earlier={**record.earlier, **released})
+        drops = any(_drops_value(records[manager], record) for manager, record in rewritten.items())
+        return RecordPatch(pinned(found, _rewrite(found, rewritten)), _end_patch(found, rewritten, found) if drops else [])
 
 
 def _applied(before: Earlier, name: str, wanted: object) -> Earlier:
@@ -104,7 +112,22 @@ def _conflicts(decision: Decision, owner: Owner, field: Field, before: Earlier) 
     return bool(managers and unforceable_conflicts(decision, {readable(field): ", ".join(managers)}))
 
 
-def _rewrite(found: Manifest, manager: str, record: Record) -> list[Manifest]:
-    key, text = annotation(record, Ref.of(found).key, manager)
-    is_stored = found["metadata"]["annotations"].get(key, "" if record.earlier else text) == text
-    return [] if is_stored else [{"op": "add", "path": pointer(("metadata", "annotations", key)), "value": text}]
+def _rewrite(found: Manifest, records: Mapping[str, Record]) -> list[Manifest]:
+    operations = []
+    for manager, record in records.items():
+        key, text = annotation(record, Ref.of(found).key, manager)
+        if found["metadata"]["annotations"].get(key, "" if record.earlier else text) != text:
+            operations.append({"op": "add", "path": pointer(("metadata", "annotations", key)), "value": text})
+    return operations
+
+
+def _drops_value(before: Record, after: Record) -> bool:
+    """Whether the end now removes a field. No dry run of an apply shows that, because the permit still owns the field."""
+    return any(each.value is MISSING and before.before(field) != Earlier() for field, each in after.earlier.items())
+
+
+def _end_patch(found: Manifest, records: Mapping[str, Record], after: Manifest) -> list[Manifest]:
+    """The patch from the live object to the end of the permits. `after` is that object with the parent's other changes."""
+    for manager, record in records.items():
+        after = restored(after, manager, record)
+    return pinned(found, differences(found, with_entries(after, entries_of(found))))

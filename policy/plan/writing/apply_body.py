@@ -1,5 +1,7 @@
 """Builds the body of an apply, with the preconditions that its decision needs."""
 
+from collections.abc import Callable
+
 from apis.meta import Manifest
 from apis.reasons import Reason
 from apis.values import value_class
@@ -17,6 +19,7 @@ class PreparedApply:
     merged: frozenset[str] = frozenset()  # the paths of merged lists, which are taken over even without `force`
     previous: frozenset[str] = frozenset()  # the field managers whose values the apply may overwrite
     whole: Manifest | None = None  # the body with the values that `before` writes to a permit's record; it must be valid too
+    end_patch: Callable[[Manifest], list[Manifest]] | None = None  # a permit's end, given the result of `whole`; likewise
     found: Manifest | None = None  # the object, if the apply of a permit must record its earlier values
 
 

@@ -10,6 +10,7 @@ from tests.support.api import eventually, ref
 from tests.support.permit.exceptions import FORCED, Baseline, quota
 from tests.support.permit.follow_ups import TERMS, ends, overlap
 from tests.support.stage import config_map, group
+from tests.support.workloads import deployment
 
 
 @pytest.mark.e2e(but="False")
@@ -66,6 +67,44 @@ def test_an_invalid_value_of_the_parent_is_reported_at_once_and_does_not_prevent
     it.stage.ready(it.parent, "False")
     expire(permits, permit)
     it.has(pods="10")
+
+
+def only_image(image):
+    containers = [{"name": "web", "image": image}]
+    return ref("apps/v1", "Deployment", "web") | {"spec": {"template": {"spec": {"containers": containers}}}}
+
+
+def image_of(live):
+    return live["spec"]["template"]["spec"]["containers"][0]["image"]
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("protect", [False, True])
+def test_a_parent_that_drops_a_required_field_fails_at_once_and_does_not_prevent_the_end(permits, protect):
+    it = Baseline(permits, protect=protect)
+    it.render(deployment("web:1"))
+    it.stage.ready(it.parent)
+    permit = given(permits, permits.global_template("debug", group(only_image("web:debug"), policy=FORCED), **TERMS))
+    web = deployment(namespace=permits.home)
+    del web["spec"]["template"]["spec"]["containers"][0]["image"]
+    it.render(web)
+    assert "image" in it.stage.ready(it.parent, "False")["message"]
+    expire(permits, permit)
+    assert image_of(it.stage.read(web)) == "web:1"
+
+
+@pytest.mark.e2e
+def test_a_deleted_parent_leaves_a_required_field_for_the_end(permits):
+    it = Baseline(permits, **FORCED)
+    web = it.stage.create(deployment("web:0", permits.home))
+    it.render(only_image("web:1"))
+    it.stage.ready(it.parent)
+    permit = given(permits, permits.global_template("debug", group(only_image("web:debug"), policy=FORCED), **TERMS))
+    it.stage.delete(it.parent)
+    it.stage.gone(it.parent)
+    assert image_of(it.stage.read(web)) == "web:debug"
+    expire(permits, permit)
+    assert image_of(it.stage.read(web)) == "web:1"
 
 
 @pytest.mark.e2e
