@@ -80,6 +80,11 @@ class Record:
         return self.fields.partition("+")[0]
 
     @property
+    def has_yielded(self) -> bool:
+        """Whether the last apply has left fields to an exception. An earlier release has stored only the reason."""
+        return self.entry != self.fields or self.reason == Reason.OVERRIDDEN
+
+    @property
     def key(self) -> Key:
         """The identity of the target."""
         return self.ref.key

@@ -32,12 +32,8 @@ class ExceptionHooks:
         return False
 
     def before_apply(self, writing: PreparedApply, owner: Owner, found: Manifest) -> PreparedApply:
-        """The apply for this version of the object. If it has `found`, a dry run and `with_record` follow."""
+        """The apply for this version of the object."""
         return writing
-
-    def with_record(self, writing: PreparedApply, owner: Owner, after: Manifest) -> Manifest:
-        """The body of the apply, given the result of its dry run."""
-        return writing.body
 
     def before_release(self, owner: Owner, found: Manifest) -> RecordPatch:
         """The patch that takes the parent out of the records of permits."""

@@ -234,8 +234,7 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
             return placed
         case Reason.UNCHANGED:
             unchanged = replace(placed, policy=policy, ok=True, reason=Reason.SUCCEEDED, message="", seen="", pending=False)
-            has_yielded = record.entry != record.fields or record.reason == Reason.OVERRIDDEN
-            return _overridden(unchanged, item) if has_yielded else unchanged
+            return _overridden(unchanged, item) if record.has_yielded else unchanged
         case Reason.CLEANED_UP:
             return replace(placed, policy=policy, pending=False, ok=True, reason=decision.reason, message=decision.message)
         case Reason.KEPT_SINCE_UPGRADE:

@@ -30,7 +30,7 @@ from policy.ssa.entries import entries_of, pinned, replacing, unpinned
 from policy.ssa.merge_lists import Lists, lists_in
 from policy.ssa.origin import unguarded
 from policy.ssa.ownership import Live, field_manager, observe, pointer, without_finalizer
-from policy.ssa.payload import identity_only
+from policy.ssa.payload import annotated, identity_only
 
 
 def actor_for(owner: Owner, decision: Decision | None = None) -> Actor | None:
@@ -233,9 +233,9 @@ async def send(cluster: Cluster, owner: Owner, writing: PreparedApply) -> Applie
     if patched is not None and patched.item.live is not None:
         metadata = writing.body["metadata"] | {"resourceVersion": patched.item.live.version}
         writing = replace(writing, body=writing.body | {"metadata": metadata})
-    if writing.found is not None:
+    if writing.record_annotation is not None:
         tried = await send_apply(cluster, owner, writing, dry_run=True)
-        writing = replace(writing, body=exception_hooks_of(owner).with_record(writing, owner, tried.object))
+        writing = replace(writing, body=annotated(writing.body, *writing.record_annotation(tried.object)))
     return await send_apply(cluster, owner, writing)
 
 

@@ -6,7 +6,7 @@ One patch changes all values. The API server assigns them to Copyhold, so a seco
 from functools import reduce
 
 from apis.meta import OVERRIDDEN_PREFIX, Key, Manifest, Ref
-from policy.permits.exceptions.record import Record, current, identity_of, is_client, owned_by, records_of
+from policy.permits.exceptions.record import ExceptionRecord, current, identity_of, is_client, owned_by, records_of
 from policy.plan.decision import Item, Owner
 from policy.ssa.entries import (
     PATCHER,
@@ -51,7 +51,7 @@ def ended(item: Item, owner: Owner, found: Manifest) -> Manifest:
     return restored(found, owner.manager, record, kept=fields_of(*_other_writers(item, owner, found)))
 
 
-def restored(found: Manifest, manager: str, record: Record, *, kept: Fields = frozenset()) -> Manifest:
+def restored(found: Manifest, manager: str, record: ExceptionRecord, *, kept: Fields = frozenset()) -> Manifest:
     """The object after the end of the permit with this field manager and this record. The `kept` fields do not change."""
     record = current(record, found, manager)
     others = fields_of(*(entry for entry in entries_of(found) if not is_own(entry, manager)))

@@ -13,7 +13,7 @@ from policy.permits.exceptions.end import restored
 from policy.permits.exceptions.recognition import exceptions_of
 from policy.permits.exceptions.record import (
     Earlier,
-    Record,
+    ExceptionRecord,
     annotation,
     current,
     identity_of,
@@ -112,7 +112,7 @@ def _conflicts(decision: Decision, owner: Owner, field: Field, before: Earlier) 
     return bool(managers and unforceable_conflicts(decision, {readable(field): ", ".join(managers)}))
 
 
-def _rewrite(found: Manifest, records: Mapping[str, Record]) -> list[Manifest]:
+def _rewrite(found: Manifest, records: Mapping[str, ExceptionRecord]) -> list[Manifest]:
     operations = []
     for manager, record in records.items():
         key, text = annotation(record, Ref.of(found).key, manager)
@@ -121,12 +121,12 @@ def _rewrite(found: Manifest, records: Mapping[str, Record]) -> list[Manifest]:
     return operations
 
 
-def _drops_value(before: Record, after: Record) -> bool:
+def _drops_value(before: ExceptionRecord, after: ExceptionRecord) -> bool:
     """Whether the end now removes a field. No dry run of an apply shows that, because the permit still owns the field."""
     return any(each.value is MISSING and before.before(field) != Earlier() for field, each in after.earlier.items())
 
 
-def _end_patch(found: Manifest, records: Mapping[str, Record], after: Manifest) -> list[Manifest]:
+def _end_patch(found: Manifest, records: Mapping[str, ExceptionRecord], after: Manifest) -> list[Manifest]:
     """The patch from the live object to the end of the permits. `after` is that object with the parent's other changes."""
     for manager, record in records.items():
         after = restored(after, manager, record)

@@ -13,7 +13,7 @@ from policy.permits.exceptions.list_order import in_live_order
 from policy.permits.exceptions.recognition import exceptions_of, overridable, overrides_of
 from policy.permits.exceptions.record import (
     Earlier,
-    Record,
+    ExceptionRecord,
     annotation,
     can_record,
     current,
@@ -36,7 +36,7 @@ from policy.ssa.entries import entries_of, granted, is_own, keeper, pinned, repl
 from policy.ssa.field_sets import Field, Fields, as_tree, containers_of, fields_of, is_entry, readable, with_ancestors, within
 from policy.ssa.field_values import MISSING, stored_at
 from policy.ssa.overriding import changed_fields
-from policy.ssa.payload import annotated
+from policy.ssa.permit_marks import permit_marks
 from policy.ssa.transfer import rendered
 from policy.ssa.writers import without_marks
 
@@ -72,13 +72,12 @@ class PermitSide(ExceptionHooks):
         # After a loss of managedFields, a client's value has no owner, and would be removed with its map.
         unowned = rendered(frozenset(record.superseded), found) - with_ancestors(fields_of(*entries_of(found)))
         keeping = pinned(found, replacing(found, granted(entries_of(found), keeper(found["apiVersion"]), as_tree(unowned))))
-        return replace(writing, decision=decision, body=body, found=found, before=(*writing.before, *keeping))
 
-    def with_record(self, writing: PreparedApply, owner: Owner, after: Manifest) -> Manifest:
-        """The body with the record."""
-        assert writing.found is not None  # noqa: S101 - `before_apply` has asked for the dry run
-        record = record_after(writing.decision, owner, writing.found, after)
-        return annotated(writing.body, *annotation(record, writing.decision.key, owner.manager))
+        def record_annotation(after: Manifest) -> tuple[str, str]:
+            return annotation(_completed(record, decision, owner, found, after), decision.key, owner.manager)
+
+        before = (*writing.before, *keeping)
+        return replace(writing, decision=decision, body=body, before=before, record_annotation=record_annotation)
 
     def overridden_keys(self, before: Parent, after: Parent) -> Iterable[Key]:
         """A parent takes its fields back from an ended permit, whose ServiceAccount may be unable to restore them."""
@@ -111,13 +110,13 @@ def _changed_fields(item: Item, found: Manifest) -> Fields:
     return changed_fields(found, item.desired, fields_of(*entries_of(found)))
 
 
-def _own_record(decision: Decision, owner: Owner, found: Manifest) -> Record:
+def _own_record(decision: Decision, owner: Owner, found: Manifest) -> ExceptionRecord:
     """The record before an apply. It has the earlier values of the other permits too, which this one may continue."""
     item, records = decision.item, records_of(found)
     is_complete = all(each.version == found["apiVersion"] for each in records.values())
     record = records.pop(owner.manager, None)
     if record is None:
-        record = Record({}, {}, {}, "")
+        record = ExceptionRecord({}, {}, {}, "")
         if item.record is not None and item.record.uid == found["metadata"]["uid"] and can_record(item.key):
             # An administrator has replaced the object together with the record.
             record = record.leaving({field: writer_of(found, field) for field in leaves(_changed_fields(item, found))})
@@ -128,7 +127,7 @@ def _own_record(decision: Decision, owner: Owner, found: Manifest) -> Record:
     return replace(record, earlier=earlier, version=found["apiVersion"] if is_complete else "")
 
 
-def _check_alone(item: Item, found: Manifest, record: Record) -> None:
+def _check_alone(item: Item, found: Manifest, record: ExceptionRecord) -> None:
     assert item.desired is not None  # noqa: S101 - only desired targets are applied
     replaced = frozenset(field for field, each in record.earlier.items() if each.value is not MISSING)
     fields = _changed_fields(item, found) | rendered(replaced, item.desired.manifest)
@@ -138,16 +137,20 @@ def _check_alone(item: Item, found: Manifest, record: Record) -> None:
             raise Blocked(Reason.REFUSED, f"{paths} is already overridden by {other.title}: extend or end that permit")
 
 
-def record_after(decision: Decision, owner: Owner, before: Manifest, after: Manifest) -> Record:
+def record_after(decision: Decision, owner: Owner, before: Manifest, after: Manifest) -> ExceptionRecord:
     """The record of an apply. `after` is from its dry run, which knows the keys of lists and the stored form of each value."""
-    record = _own_record(decision, owner, before)
+    return _completed(_own_record(decision, owner, before), decision, owner, before, after)
+
+
+def _completed(record: ExceptionRecord, decision: Decision, owner: Owner, before: Manifest, after: Manifest) -> ExceptionRecord:
     applied = owned_by(after, owner.manager)
     fields, containers = without_marks(with_ancestors(applied)), containers_of(applied)
     earlier = {field: each for field, each in record.earlier.items() if field in fields}
 
     # The release would remove a repeated value that has no other owner. It may also be that of another permit.
     owned = with_ancestors(fields_of(*(entry for entry in entries_of(before) if not is_own(entry, owner.manager))))
-    unowned = fields - owned if can_record(decision.key) and not records_of(before) else frozenset()
+    has_permit = any(permit_marks(decision.key, before["metadata"]))
+    unowned = fields - owned if can_record(decision.key) and not has_permit else frozenset()
     for field in sorted(fields - earlier.keys()):
         old, new = stored_at(before, field), stored_at(after, field)
         is_same = type(old) is type(new) if field in containers else old == new and field not in unowned

@@ -10,7 +10,7 @@ from apis.reasons import Reason
 from policy.kube.conditions import cut
 from policy.permits.exceptions.end import cannot_return
 from policy.permits.exceptions.recognition import overridable, overrides_of, previewed_key
-from policy.permits.exceptions.record import Earlier, Record, can_record, identity_of
+from policy.permits.exceptions.record import Earlier, ExceptionRecord, can_record, identity_of
 from policy.plan.decision import Decision, Verb
 from policy.plan.order import Plan
 from policy.plan.ownership.ranking import ParentOf
@@ -26,17 +26,19 @@ _UNKNOWN = "a GlobalTenantResource"
 NEEDS_CONTROLLER = "At the end, the controller restores the earlier value. failSafe cannot do that during an outage."
 
 
-def replaced_values(record: Record, after: Manifest) -> dict[Field, Earlier]:
+def replaced_values(record: ExceptionRecord, after: Manifest) -> dict[Field, Earlier]:
     """The earlier values that the object no longer has."""
     return {field: each for field, each in record.earlier.items() if each.value not in (MISSING, stored_at(after, field))}
 
 
-def replaced_managers(record: Record, after: Manifest) -> set[str]:
+def replaced_managers(record: ExceptionRecord, after: Manifest) -> set[str]:
     """The field managers of those values."""
     return {identity_of(owner)["manager"] for each in replaced_values(record, after).values() for owner in each.owners}
 
 
-def override_texts(decision: Decision, record: Record, after: Manifest, parent_of: ParentOf, *, may_read: bool) -> Iterator[str]:
+def override_texts(
+    decision: Decision, record: ExceptionRecord, after: Manifest, parent_of: ParentOf, *, may_read: bool
+) -> Iterator[str]:
     """One text for each overridden field in the result of a dry run. It has no value that a parent may have from a Secret.
 
     `may_read` is whether the requester may get the object. If not, the texts have only the new values.

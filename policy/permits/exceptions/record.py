@@ -5,7 +5,7 @@ It is an annotation on the target, so that the permit's end needs only the objec
     overridden.copyhold.dev/<uid>: [["Apply/helm", ["f:spec", "f:hard", "f:pods"], "10"], ["", ["f:spec", "f:x"], null]]
 
 A row has an owner, a field and its earlier value. The owner is `<operation>/<field manager>`, the UID of a GlobalTenantResource,
-`Update/` if the value has no owner, or "" if the field has no value. Three more rows have the other parts of `Record`.
+`Update/` if the value has no owner, or "" if the field has no value. Three more rows have the other parts of `ExceptionRecord`.
 """
 
 from collections.abc import Collection, Iterable, Mapping
@@ -41,7 +41,7 @@ class Earlier(NamedTuple):
 
 
 @value_class
-class Record:
+class ExceptionRecord:
     """The record of one permit on one object."""
 
     earlier: Mapping[Field, Earlier]  # what the permit has added or replaced; an added list entry stands for its fields
@@ -54,12 +54,12 @@ class Record:
         is_added = not self.earlier.keys().isdisjoint(with_ancestors([field]))
         return self.earlier.get(field, Earlier() if is_added else None)
 
-    def leaving(self, superseded: Mapping[Field, str]) -> "Record":
+    def leaving(self, superseded: Mapping[Field, str]) -> "ExceptionRecord":
         """The record that has forgotten these fields."""
         gone = within([*self.earlier, *self.digests], superseded)
         earlier = {field: each for field, each in self.earlier.items() if field not in gone}
         digests = {field: each for field, each in self.digests.items() if field not in gone}
-        return Record(earlier, digests, {**self.superseded, **superseded}, self.version)
+        return ExceptionRecord(earlier, digests, {**self.superseded, **superseded}, self.version)
 
 
 def can_record(key: Key) -> bool:
@@ -70,12 +70,12 @@ def can_record(key: Key) -> bool:
     return not is_access(key, generated=False)
 
 
-def records_of(found: Manifest) -> dict[str, Record]:
+def records_of(found: Manifest) -> dict[str, ExceptionRecord]:
     """The records by the field manager of their permit. A user can forge those that `permit_marks` omits."""
     return {permit.manager: _read(found, permit) for permit in permit_marks(Ref.of(found).key, found["metadata"])}
 
 
-def _read(found: Manifest, permit: PermitMarks) -> Record:
+def _read(found: Manifest, permit: PermitMarks) -> ExceptionRecord:
     own = owned_by(found, permit.manager)
     rows = stored_rows(found, permit.uid)
     if _DIGESTS not in rows:
@@ -86,7 +86,7 @@ def _read(found: Manifest, permit: PermitMarks) -> Record:
     for (owner, field), value in rows.items():
         owners = (earlier.get(field, Earlier()).owners | {owner}) - {_NO_OWNER}
         earlier[field] = Earlier() if owner == NO_VALUE else Earlier(value, owners)
-    record = Record(earlier, _by_field(digests), _by_field(superseded), version)
+    record = ExceptionRecord(earlier, _by_field(digests), _by_field(superseded), version)
     if digests:
         return record
     # Without digests, a value counts as the permit's unless it is absent, or a client has taken it.
@@ -100,7 +100,7 @@ def _by_field(pairs: Iterable[Any]) -> dict[Field, str]:
     return {tuple(field): text for field, text in pairs}
 
 
-def annotation(record: Record, key: Key, manager: str) -> tuple[str, str]:
+def annotation(record: ExceptionRecord, key: Key, manager: str) -> tuple[str, str]:
     """The key and the value of the annotation."""
     rows: Rows = {
         _VERSION: record.version,
@@ -113,7 +113,7 @@ def annotation(record: Record, key: Key, manager: str) -> tuple[str, str]:
     return OVERRIDDEN_PREFIX + manager.removeprefix(PERMIT_MANAGER), text
 
 
-def current(record: Record, found: Manifest, manager: str, *, insists: bool = True) -> Record:
+def current(record: ExceptionRecord, found: Manifest, manager: str, *, insists: bool = True) -> ExceptionRecord:
     """The record without the fields that a client has changed, unless a parent protects them.
 
     A permit that `insists` also keeps a field that has its earlier value again.

@@ -20,7 +20,7 @@ class PreparedApply:
     previous: frozenset[str] = frozenset()  # the field managers whose values the apply may overwrite
     whole: Manifest | None = None  # the body with the values that `before` writes to a permit's record; it must be valid too
     end_patch: Callable[[Manifest], list[Manifest]] | None = None  # a permit's end, given the result of `whole`; likewise
-    found: Manifest | None = None  # the object, if the apply of a permit must record its earlier values
+    record_annotation: Callable[[Manifest], tuple[str, str]] | None = None  # a permit's record, given the result of a dry run
 
 
 @value_class

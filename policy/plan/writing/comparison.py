@@ -25,8 +25,10 @@ def compare(item: Item, desired: Desired, live: Live, owner: Owner, *, created: 
     mine = live.held_by(owner.manager)
     if mine is None:
         return Reason.DRIFTED if repairs else Reason.UNCHANGED
-    has_exception_ended = record.reason == Reason.OVERRIDDEN and not any(each.active for each in item.overrides)
-    expected = yielding_fields(item, live, mine) if has_exception_ended or record.entry != record.fields else mine.fields
+    expected = mine.fields
+    # An upgrade rewrites no target, so a record without the state of the exceptions stays until they have ended.
+    if record.has_yielded and (record.entry != record.fields or not any(each.active for each in item.overrides)):
+        expected = yielding_fields(item, live, mine)
     drifted = record.fields != expected or (mine.mark == "created") != created
     if repairs and drifted:
         return Reason.DRIFTED
