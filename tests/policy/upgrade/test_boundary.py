@@ -40,6 +40,7 @@ EXCEPTIONS = {
     "policy/permits/succession.py": "shared data outlives a permit",
     # Code for an old form that is outside the package.
     "apis/meta.py": "the keys of two old annotations, which admission guards",
+    "apis/record.py": "a record with the reason Overridden may lack the state of the exceptions",
     "manager/admission/protection.py": "CEL, which the API server runs on unconverted objects",
     "manager/permits/snapshot/secrets.py": "digests without a key are signed, so they cannot be converted",
     "policy/ssa/masking.py": "computes these digests",
