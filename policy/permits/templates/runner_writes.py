@@ -16,7 +16,7 @@ from policy.rbac.placeholders import is_fixed, placeholder
 LIMIT = 5
 """How many targets are checked, and how many values of a parameter. A tenant chooses the size of a template."""
 
-_NAMES_OF_REQUESTS = (placeholder("request.name"), placeholder("request.username"))
+_REQUEST_NAME = placeholder("request.name")  # no role can list its values
 _OWN_NAMESPACE = ("", placeholder("request.namespace"))
 
 
@@ -62,7 +62,7 @@ def _write(target: Manifest, creation: Creation, outline: Outline) -> Write | No
         return found if len(found) <= LIMIT else ()
 
     name, namespace = (text_at(target, "metadata", field) for field in ("name", "namespace"))
-    names = ("",) if any(each in name for each in _NAMES_OF_REQUESTS) else values(name)
+    names = ("",) if _REQUEST_NAME in name else values(name)
     namespaces = () if namespace in _OWN_NAMESPACE else values(namespace)
     if not (target_kind(target) and name and names and (namespaces or namespace in _OWN_NAMESPACE)):
         return None
