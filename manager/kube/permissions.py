@@ -9,6 +9,19 @@ from policy.account import groups_of
 
 REVIEW = Resource("authorization.k8s.io", "v1", "SelfSubjectAccessReview", "selfsubjectaccessreviews", namespaced=False)
 REVIEWS = Resource("authorization.k8s.io", "v1", "SubjectAccessReview", "subjectaccessreviews", namespaced=False)
+RULES = Resource("authorization.k8s.io", "v1", "SelfSubjectRulesReview", "selfsubjectrulesreviews", namespaced=False)
+
+
+async def names_allowed(cluster: Cluster, namespace: str, verb: str, group: str, plural: str) -> list[str]:
+    """The `resourceNames` in the rules of the client's own user for a verb and a resource. An authorizer may omit rules."""
+    review = {"apiVersion": RULES.api_version, "kind": RULES.kind, "spec": {"namespace": namespace}}
+    try:
+        rules = ((await cluster.create(RULES, "", review)).get("status") or {}).get("resourceRules") or ()
+    except Forbidden:  # a cluster may refuse the review, which then names nothing
+        return []
+    wanted = {"verbs": verb, "apiGroups": group, "resources": plural}
+    matching = (rule for rule in rules if all(value in (rule.get(field) or ()) for field, value in wanted.items()))
+    return sorted({name for rule in matching for name in rule.get("resourceNames") or ()})
 
 
 async def is_allowed(cluster: Cluster, attributes: Manifest) -> bool:

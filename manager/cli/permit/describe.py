@@ -3,6 +3,7 @@
 The content comes from users, so `manager.cli.common.plain` neutralizes terminal control characters when a line is printed.
 """
 
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from datetime import datetime
 from typing import Any, NamedTuple
@@ -17,9 +18,10 @@ from policy.kube.conditions import ready_of
 from policy.permits.audit.excess import excess_of
 from policy.permits.audit.period import period_of
 from policy.permits.exceptions.preview import NEEDS_CONTROLLER, lost_values, needs_controller
-from policy.permits.permissions.access import access_of, for_review, namespaces_of
+from policy.permits.permissions.access import access_of, for_review, large_bindings, namespaces_of, plain_binding
 from policy.permits.permissions.grants import amounts_to_all
 from policy.permits.permissions.risks import risks_of
+from policy.permits.permissions.roles import RoleKey
 from policy.permits.phases.schedule import active_of, time_limit
 from policy.permits.revocation.fail_safe import timer_note, without_timers
 from policy.permits.revocation.remains import titles
@@ -53,8 +55,9 @@ _PREVIEW: Mapping[str, str] = {
 }
 
 
-def whole(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
-    """The full description of a permit for a reviewer, without the audit trail."""
+def whole(permit: Manifest, now: datetime, *, verbose: bool = True) -> Iterator[StyledLine]:
+    """The description of a permit for a reviewer, without the audit trail. Unless `verbose`, a large role takes one line."""
+    folded = {} if verbose else large_bindings(status_of(permit))
     yield StyledLine(f"ResourcePermit {place_of(permit)}", "bold")
     yield from _access(permit)
     yield from _warnings(status_of(permit))
@@ -62,9 +65,9 @@ def whole(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
     yield from _failure(status_of(permit))
     yield from _remains(status_of(permit))
     yield from _added_grants(status_of(permit))
-    yield from _manifests(status_of(permit))
+    yield from _manifests(status_of(permit), folded)
     yield from _preview(status_of(permit))
-    yield from _grants(status_of(permit))
+    yield from _grants(status_of(permit), folded)
     yield from _approvals(permit)
 
 
@@ -178,13 +181,16 @@ def _added_grants(status: Manifest) -> Iterator[StyledLine]:
         yield from (StyledLine(f"  {grant_lines.line(grant)}", "bold red") for grant in grants)
 
 
-def _manifests(status: Manifest) -> Iterator[StyledLine]:
+def _manifests(status: Manifest, folded: Mapping[str, RoleKey]) -> Iterator[StyledLine]:
     groups = (without_timers(status).get("request") or {}).get("resources") or ()
     if groups:
         yield StyledLine("manifests", "bold")
     for group in groups:
         yield StyledLine(f"  # group {group.get('name', '')}{_policy(group.get('policy') or {})}", "dim")
         for target in group.get("targets") or ():
+            if (name := plain_binding(target)) in folded:
+                yield StyledLine(f"  {name}")
+                continue
             yield StyledLine("  ---", "dim")
             yield from (StyledLine(f"  {line}") for line in compact_yaml(target).splitlines())
 
@@ -215,14 +221,18 @@ def _preview(status: Manifest) -> Iterator[StyledLine]:
         yield StyledLine(f"  {note}")
 
 
-def _grants(status: Manifest) -> Iterator[StyledLine]:
+def _grants(status: Manifest, folded: Mapping[str, RoleKey]) -> Iterator[StyledLine]:
     grants = for_review(status).get("grants") or ()
     if not (status.get("request") or {}).get("resources"):
         return
     yield StyledLine("grants", "bold")
     if not grants:
         yield StyledLine("  no permissions", "dim")
-    for grant in grants:
+    sizes = Counter((grant["subject"], grant["via"], grant.get("namespace")) for grant in grants if grant.get("via") in folded)
+    for (subject, via, namespace), size in sizes.items():
+        where = namespace or "the whole cluster"
+        yield StyledLine(f"  {subject} gets {folded[via]} in {where}: {size} rules, which --verbose lists")
+    for grant in (grant for grant in grants if grant.get("via") not in folded):
         yield StyledLine(f"  {grant_lines.line(grant)}", "bold red" if amounts_to_all(grant) else "")
 
 

@@ -131,6 +131,9 @@ wait_option = click.option(
     is_flag=True,
     help="Wait until the permit is Active, Denied, Failed or Expired. For a follow-up permit, wait until it is Approved.",
 )
+verbose_option = click.option(
+    "--verbose", is_flag=True, help="Also show all rules of large roles, and the manifests of their bindings."
+)
 everywhere_option = click.option("-A", "--all-namespaces", "everywhere", is_flag=True, help="Use the permits of all namespaces.")
 output_option = click.option(
     "-o", "--output", type=click.Choice(["text", "json", "yaml"]), default="text", show_default=True, help="The output format."

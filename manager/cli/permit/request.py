@@ -15,6 +15,7 @@ from manager.cli.permit.options import (
     duration_option,
     length,
     permit_command,
+    point_in_time,
     print_document,
     program,
     start_option,
@@ -22,6 +23,7 @@ from manager.cli.permit.options import (
     warn_once,
 )
 from manager.client.permits.session import Session
+from policy.kube.timestamps import parse_time
 
 if TYPE_CHECKING:
     from apis.meta import Manifest
@@ -50,6 +52,7 @@ form_option = click.option("-o", "--output", type=click.Choice(["yaml", "json"])
 @click.option("--reason", metavar="TEXT", help="The justification for reviewers.")
 @duration_option
 @start_option
+@click.option("--until", type=point_in_time, metavar="TIME", help="With --start, the planned end, in place of --duration.")
 @check_option
 @form_option
 @wait_option
@@ -67,6 +70,7 @@ def request(
     dry_run: bool,
     output: str | None,
     wait: bool,
+    until: str | None = None,
 ) -> int:
     """Request the access that a template defines.
 
@@ -77,10 +81,13 @@ def request(
     Examples:
       copyhold permit request pod-reader -n shop --duration 30m --reason "debug checkout" --wait
       copyhold permit request pod-reader -n shop --params params.yaml --dry-run
+      copyhold permit request pod-reader -n shop --start 2030-05-04T22:00:00Z --until 2030-05-05T02:00:00Z
     """
     from manager.cli.permit import find_template, prompts
 
     _check_usage(dry_run=dry_run, output=output, wait=wait)
+    if until is not None:
+        duration = _duration_until(start, until, duration)
 
     async def work() -> int:
         async with access.connect() as connection:
@@ -136,6 +143,21 @@ def extend(
             return await _submit(connection, name, spec, dry_run=dry_run, output=output, wait=wait, has_data=has_data)
 
     return in_loop(work())
+
+
+def _duration_until(start: str | None, until: str, duration: str | None) -> str:
+    """A permit has a duration and no fixed end. Without a start, it would always outlast `until` by the time of its review."""
+    if start is None or duration is not None:
+        raise click.UsageError(
+            "--until needs --start, and replaces --duration: for access from its approval, use only --duration"
+        )
+    seconds = int((parse_time(until) - parse_time(start)).total_seconds())
+    if seconds <= 0:
+        raise click.UsageError(f"--until {until} must be later than --start {start}")
+    parts = {"h": seconds // 3600, "m": seconds // 60 % 60, "s": seconds % 60}
+    duration = "".join(f"{count}{unit}" for unit, count in parts.items() if count)
+    say(f"copyhold: note: the access lasts {duration}: if it is approved after {start}, it ends that much later")
+    return duration
 
 
 def _check_usage(*, dry_run: bool, output: str | None, wait: bool) -> None:

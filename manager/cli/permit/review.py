@@ -19,6 +19,7 @@ from manager.cli.permit.options import (
     length,
     permit_command,
     start_option,
+    verbose_option,
     wait_option,
     warn_once,
 )
@@ -40,6 +41,7 @@ message_option = click.option("-m", "--message", metavar="TEXT", help="A comment
 )
 @start_option
 @keys_namespace_option
+@verbose_option
 @wait_option
 @yes_option
 @permit_command
@@ -54,6 +56,7 @@ def approve(
     keys_namespace: str,
     wait: bool,
     yes: bool,
+    verbose: bool = False,
 ) -> int:
     """Show a request and approve it.
 
@@ -76,7 +79,7 @@ def approve(
     async def work() -> int:
         async with access.connect() as connection:
             found = await client.fetch(connection, name)
-            await present(connection, found, keys_namespace)
+            await present(connection, found, keys_namespace, verbose=verbose)
             shown = digest_of(found)
             title = f"ResourcePermit {connection.namespace}/{name}"
             against = approval_objection(found, digest)

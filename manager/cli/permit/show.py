@@ -15,6 +15,7 @@ from manager.cli.permit.options import (
     keys_namespace_option,
     permit_command,
     print_document,
+    verbose_option,
 )
 from manager.client.permits.session import Session
 
@@ -53,6 +54,7 @@ def list_(
     A permit must match all filters. Below the table, standard error says why a permit is not ready.
 
     If you may not list permits cluster-wide, -A with --mine or --to-review reads the namespaces that you have access to.
+    It finds those of the offers that you approve, even if you may not list namespaces.
 
     \b
     Examples:
@@ -114,8 +116,9 @@ async def _list_readable(connection: Session) -> tuple[list[Manifest], str]:
 @click.command(cls=Named)
 @click.argument("name")
 @keys_namespace_option
+@verbose_option
 @permit_command
-def show(access: Access, name: str, keys_namespace: str) -> int:
+def show(access: Access, name: str, keys_namespace: str, verbose: bool = False) -> int:
     """Show what a permit grants, who requested and approved it, and whether its audit trail is intact.
 
     The values of Secrets are shown as digests.
@@ -128,16 +131,16 @@ def show(access: Access, name: str, keys_namespace: str) -> int:
 
     async def work() -> int:
         async with access.connect() as connection:
-            await present(connection, await client.fetch(connection, name), keys_namespace)
+            await present(connection, await client.fetch(connection, name), keys_namespace, verbose=verbose)
             return DONE
 
     return in_loop(work())
 
 
-async def present(connection: Session, found: Manifest, keys_namespace: str) -> None:
-    """Print the full description of a permit. If the audit trail cannot be verified, print that instead of raising."""
+async def present(connection: Session, found: Manifest, keys_namespace: str, *, verbose: bool = True) -> None:
+    """Print the description of a permit. If the audit trail cannot be verified, print that instead of raising."""
     from manager.cli.permit.describe import whole
     from manager.cli.permit.trail import trail
 
-    put(whole(found, connection.now()))
+    put(whole(found, connection.now(), verbose=verbose))
     put(await trail(connection.cluster, found, keys_namespace))

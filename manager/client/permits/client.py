@@ -3,6 +3,7 @@
 import asyncio
 import json
 from collections.abc import Mapping
+from contextlib import suppress
 from typing import Any
 
 from apis.copyhold import globalresourcepermittemplate, resourcepermit, resourcepermittemplate
@@ -15,6 +16,7 @@ from apis.values import value_class
 from manager.client.permits.session import Session
 from manager.common.frontends import MANAGER
 from manager.kube.interfaces import Resource
+from manager.kube.permissions import names_allowed
 from manager.kube.resources import NAMESPACES
 from manager.permits.status import awaits_review, digest_of, phase_of, place_of, status_of
 
@@ -78,14 +80,26 @@ async def readable_permits(connection: Session) -> Readable:
         return Readable(permits)
     listed = await _list_if_allowed(connection, NAMESPACES) or []
     exhaustive = 0 < len(listed) <= MAX_NAMESPACES
-    names = sorted(each["metadata"]["name"] for each in listed) if exhaustive else [connection.namespace]
+    if exhaustive:
+        names = sorted(each["metadata"]["name"] for each in listed)
+    else:
+        names = sorted({connection.namespace, *await _offered_namespaces(connection)})
     lists = await asyncio.gather(*(_list_if_allowed(connection, kind, name) for name in names))
     read = {name: each for name, each in zip(names, lists, strict=True) if each is not None}
     if not read:
-        tried = "any namespace" if exhaustive else f"namespace {connection.namespace}"
+        tried = "any namespace" if exhaustive else f"namespace {', '.join(names)}"
         remedy = "replace -A with -n NAMESPACE for a namespace where you have a role, or ask an administrator for one"
         raise Forbidden(f"you may not list ResourcePermits across the cluster or in {tried}: {remedy}")
     return Readable([permit for each in read.values() for permit in each], tuple(read), exhaustive)
+
+
+async def _offered_namespaces(connection: Session) -> set[str]:
+    """The namespaces of the global templates that the user may read by name, as the approvers of an offer may."""
+    kind, found = TEMPLATES[True], set[str]()
+    for name in await names_allowed(connection.cluster, connection.namespace, "get", kind.group, kind.plural):
+        with suppress(Forbidden, Gone):  # a RoleBinding has the rule, or the template is deleted
+            found.update(status_of(await template(connection, name, cluster_wide=True)).get("namespaces") or ())
+    return found - {"*"}  # it stands for all namespaces, and names none
 
 
 async def _list_if_allowed(connection: Session, kind: Resource, namespace: str = "") -> list[Manifest] | None:

@@ -1,5 +1,6 @@
 """Groups the grants of a permit for a reviewer: each subject with its roles, namespaces and rules."""
 
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from functools import reduce
 from typing import Any, NamedTuple
@@ -14,6 +15,8 @@ Grant = Mapping[str, Any]
 
 _DISCOVERY = ("system:service-account-issuer-discovery", "system:cluster-trust-bundle-discovery")
 """The names of the ClusterRoles that Kubernetes binds to all ServiceAccounts, and of their bindings."""
+
+_FEW_RULES = 5
 
 _DISCOVERY_URLS = frozenset({"/.well-known/openid-configuration", "/openid/v1/jwks"})
 
@@ -79,6 +82,22 @@ def access_of(permit: Manifest) -> Access:
     roles = [RoleKey(role["kind"], role.get("namespace") or "", role["name"]) for role in status.get("roles") or ()]
     ranked = dict.fromkeys([*(bound[grant["via"]] for grant in grants if grant.get("via") in bound), *roles])
     return Access(_by_subject(grants, bound), [(key, key in own) for key in ranked], risks_of(grants))
+
+
+def plain_binding(target: Manifest) -> str:
+    """The `via` of the grants of a binding, if these describe it completely. Empty for any other target."""
+    is_binding = Ref.of(target).group == RBAC and target["kind"] in BINDINGS
+    return str(Binding.of(target)) if is_binding and target["metadata"].keys() <= {"name", "namespace"} else ""
+
+
+def large_bindings(status: Manifest) -> dict[str, RoleKey]:
+    """The roles that a short review only names, by the `via` of their grants. A role that the permit defines is never one."""
+    targets = [target for group in (status.get("request") or {}).get("resources") or () for target in group.get("targets") or ()]
+    own = {Role.of(target).key for target in targets if Ref.of(target).group == RBAC and target["kind"] in ROLES}
+    bound = {name: Binding.of(target).role for target in targets if (name := plain_binding(target))}
+    sizes = Counter((grant.get("via"), grant["subject"]) for grant in status.get("grants") or ())
+    large = {via for (via, _), size in sizes.items() if size > _FEW_RULES}
+    return {via: role for via, role in bound.items() if via in large and role not in own}
 
 
 def _by_subject(grants: Iterable[Grant], bound: Mapping[str, RoleKey]) -> dict[str, list[RuleSet]]:

@@ -219,6 +219,8 @@ class FakeCluster:
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
         """Store the object with a generated name and UID."""
+        if resource.kind == "SelfSubjectRulesReview":
+            return {**manifest, "status": {"resourceRules": []}}
         metadata = {**manifest["metadata"]}
         if self.refuse_create is not None:
             raise self.refuse_create

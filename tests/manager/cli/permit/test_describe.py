@@ -169,3 +169,20 @@ def test_the_shown_duration_is_the_granted_one(duration: str, longest: str | Non
     one = requested()
     one["status"]["request"] |= {"duration": duration, "maxDuration": longest}
     assert f"  duration   {text}" in texts(one)
+
+
+@pytest.mark.parametrize(("defines_role", "metadata"), [(False, {}), (True, {}), (False, {"finalizers": ["a/b"]})])
+def test_a_short_review_folds_only_a_plain_binding_of_an_existing_role(defines_role: bool, metadata: Manifest) -> None:
+    version = {"apiVersion": "rbac.authorization.k8s.io/v1"}
+    binding = version | {"kind": "RoleBinding", "metadata": {"name": "b", "namespace": "shop"} | metadata}
+    targets = [binding | {"roleRef": {"kind": "ClusterRole", "name": "big"}}]
+    targets += [version | {"kind": "ClusterRole", "metadata": {"name": "big"}}] * defines_role
+    grant = {"subject": "User/ann", "namespace": "shop", "via": "RoleBinding shop/b", "verbs": ["get"], "apiGroups": [""]}
+    one = requested()
+    one["status"]["request"]["resources"] = [{"targets": targets}]
+    one["status"]["grants"] = [grant | {"resources": [f"r{index}"]} for index in range(6)]
+    short = [line.text for line in whole(one, NOW, verbose=False)]
+    assert ("  User/ann gets ClusterRole big in shop: 6 rules, which --verbose lists" in short) == (
+        not defines_role and not metadata
+    )
+    assert (short == texts(one)) == (defines_role or bool(metadata))

@@ -89,6 +89,14 @@ def test_dry_run_prints_the_permit_and_stores_nothing(opened: Open) -> None:
     assert len(bureau.objects) == 1
 
 
+def test_until_sets_the_duration(opened: Open) -> None:
+    opened(template(SCHEMA))
+    times = ["--start", "2030-05-04T22:00:00Z", "--until", "2030-05-06T02:30:00+02:00"]
+    result = call("request", "pod-reader", "--param", "user=a", "--param", "level=read", *times, "--dry-run")
+    assert yaml.safe_load(result.stdout)["spec"]["duration"] == "26h30m"
+    assert "ends that much later" in result.stderr
+
+
 def test_param_option_overrides_the_parameter_file(opened: Open, tmp_path: Path) -> None:
     bureau = opened(template(SCHEMA))
     (tmp_path / "params.yaml").write_text("user: alice\nlevel: read\n")
@@ -112,6 +120,10 @@ def test_param_option_overrides_the_parameter_file(opened: Open, tmp_path: Path)
         pytest.param(["--params", "/nonexistent/file"], "cannot be read: No such file", id="no file"),
         pytest.param(["--duration", "soon"], "must be a duration such as 30m, 8h, 30d or 2w", id="no duration"),
         pytest.param(["--start", "22:00"], "must be a time with its zone", id="no time"),
+        pytest.param(["--until", "2030-05-04T22:00:00Z"], "--until needs --start", id="--until without --start"),
+        pytest.param(
+            ["--start", "2030-05-04T22:00:00Z", "--until", "2030-05-04T23:00:00+01:00"], "must be later", id="no time span"
+        ),
         pytest.param(["--as-group", "sre"], "--as-group needs a user: add --as", id="--as-group without --as"),
         pytest.param(["--wait", "--dry-run"], "cannot be combined with -o or --dry-run", id="--wait with --dry-run"),
     ],
