@@ -1,16 +1,14 @@
 """The template that `copyhold permit offer` writes, and the GlobalTenantResource that binds its requesters and reviewers."""
 
 import json
+import re
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
 from typing import NamedTuple
 
 from apis.copyhold import globalresourcepermittemplate, globaltenantresource
 from apis.copyhold.subject import SubjectKind
 from apis.kind import Parent
 from apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, Key, Manifest
-from apis.problems import Invalid
-from apis.reasons import Reason
 from apis.selector import Requirement, Selector
 from apis.values import value_class
 from policy.apply.ordering import Order
@@ -29,6 +27,7 @@ REVIEWER_ROLE = "copyhold-permit-reviewer"
 
 _SERVICE_ACCOUNT = "system:serviceaccount:"
 _LONGEST_MESSAGE = 256
+_TERM = re.compile(r'("(?:[^"\\]|\\["\\])*") in requester\.groups|requester\.name == ("(?:[^"\\]|\\["\\])*")')
 
 
 class Subject(NamedTuple):
@@ -55,6 +54,17 @@ class Offer:
     max_duration: str = "1h"
     keep_for: str = "90d"
     fail_safe: bool = False
+    cluster_wide: bool = False  # the namespaces are then only the place of the requests
+
+    @property
+    def places(self) -> str:
+        """Where the role can be requested, as text."""
+        return f"the namespaces with {self.selector}" if self.selector else ", ".join(sorted(set(self.namespaces)))
+
+    @property
+    def reach(self) -> str:
+        """Where the role applies, as text."""
+        return "the whole cluster" if self.cluster_wide else self.places
 
     @property
     def eligible(self) -> list[Subject]:
@@ -101,27 +111,32 @@ def offer_template(offer: Offer) -> Parent:
 
     It states its switches also if they are false. A tool that applies it then overwrites the value of another field manager.
     """
+    in_both = set(offer.requesters) & set(offer.automatic)  # named twice, so that they stay requesters if they leave --auto
     approvals: Manifest = {
         "auto": not offer.requesters,
         "requireReason": True,
-        "conditions": [_is_among(offer.eligible)],
+        "conditions": [_is_among([*offer.eligible, *in_both])],
         "conditionMessages": [cut(f"only these may request it: {', '.join(map(str, offer.eligible))}", _LONGEST_MESSAGE)],
     }
     if offer.approvers:
         approvals["approvers"] = [_approver(each) for each in sorted(set(offer.approvers))]
     if offer.requesters and offer.automatic:
-        approvals["autoIf"] = _is_among(offer.automatic)
+        approvals["autoIf"] = _is_among(set(offer.automatic))
     by_name = Selector((Requirement(NAME_LABEL, "In", tuple(sorted(set(offer.namespaces)))),))
     holder = Subject(SubjectKind.USER, "{{ request.username }}")
+    place, binding = "the namespace of the request", _binding("permit-{{ request.name }}", offer.role, [holder])
+    if offer.cluster_wide:  # no namespace has a colon, so two permits never get the same name
+        name = "permit:{{ request.namespace }}:{{ request.name }}"
+        place, binding = offer.reach, _binding(name, offer.role, [holder], "ClusterRoleBinding")
     spec = {
-        "description": f"The ClusterRole {offer.role} in the namespace of the request",
+        "description": f"The ClusterRole {offer.role} in {place}",
         "impersonation": {"name": derived_name(offer.name), "namespace": ACCOUNTS_NAMESPACE},
         "namespaceSelectors": [label_selector(offer.selector or by_name)],
         "maxDuration": offer.max_duration,
         "keepFor": offer.keep_for,
         "failSafe": offer.fail_safe,
         "approvals": approvals,
-        "resources": [{"targets": [_binding("permit-{{ request.name }}", offer.role, [holder])]}],
+        "resources": [{"targets": [binding]}],
     }
     metadata = {"name": offer.name, "annotations": {OFFER: offer.name}}
     return Parent(TEMPLATE, {"apiVersion": TEMPLATE.api_version, "kind": TEMPLATE.kind, "metadata": metadata, "spec": spec})
@@ -132,7 +147,7 @@ def offer_binder(offer: Offer) -> Parent:
     name = derived_name(offer.name)
     targets = [_binding(f"{name}-requesters", REQUESTER_ROLE, offer.eligible)]
     if offer.approvers:
-        targets.append(_binding(f"{name}-reviewers", REVIEWER_ROLE, offer.approvers))
+        targets += [_binding(f"{name}-reviewers", REVIEWER_ROLE, offer.approvers), *_template_reader(offer)]
     group: Manifest = {"namespaceNames": {"include": sorted(set(offer.namespaces))}}
     if offer.selector is not None:
         group = {"namespaceSelector": label_selector(offer.selector)}
@@ -145,10 +160,23 @@ def offer_binder(offer: Offer) -> Parent:
     return Parent(BINDER, binder_of(offer.name).object | {"metadata": metadata, "spec": spec})
 
 
-def _binding(name: str, role: str, subjects: Iterable[Subject]) -> Manifest:
+def reader_name(template: str) -> str:
+    """The name of the ClusterRole with which the approvers read the template, and of its binding."""
+    return f"{derived_name(template)}-reader"
+
+
+def _template_reader(offer: Offer) -> list[Manifest]:
+    """`permit list -A` finds the namespaces of an approver in the status of the template."""
+    name = reader_name(offer.name)
+    rule = {"apiGroups": [GROUP], "resources": [TEMPLATE.plural], "resourceNames": [offer.name], "verbs": ["get"]}
+    role = {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRole", "metadata": {"name": name}, "rules": [rule]}
+    return [role, _binding(name, name, offer.approvers, "ClusterRoleBinding")]
+
+
+def _binding(name: str, role: str, subjects: Iterable[Subject], kind: str = "RoleBinding") -> Manifest:
     return {
         "apiVersion": f"{RBAC}/v1",
-        "kind": "RoleBinding",
+        "kind": kind,
         "metadata": {"name": name},
         "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": role},
         "subjects": [{"apiGroup": RBAC, "kind": str(each.kind), "name": each.name} for each in sorted(set(subjects))],
@@ -160,34 +188,19 @@ def _approver(subject: Subject) -> Manifest:
     return {"kind": str(SubjectKind.SERVICE_ACCOUNT if is_account else subject.kind), "name": subject.name}
 
 
-def _is_among(subjects: Sequence[Subject]) -> str:
+def _is_among(subjects: Iterable[Subject]) -> str:
     """A CEL expression about the requester. A JSON string is also a CEL string."""
     terms = []
-    for subject in sorted(set(subjects)):
+    for subject in sorted(subjects):
         name = json.dumps(subject.name, ensure_ascii=False)
         terms.append(f"{name} in requester.groups" if subject.kind is SubjectKind.GROUP else f"requester.name == {name}")
     return " || ".join(terms)
 
 
-def repeated(offer: Offer, template: Parent | None, binder: Parent | None, *, replaces: bool) -> Offer:
-    """The offer for the objects that exist. Unless it `replaces` the earlier one, it can only add namespaces. Raises Invalid."""
-    for live in filter(None, (template, binder)):
-        if not is_part_of(live, offer.name):
-            raise Invalid(Reason.INVALID, f"{live} exists, and is not from `permit offer`: use another --name for the offer")
-    if template is None or replaces:
-        return offer
-
-    earlier = _named_namespaces(template) if offer.namespaces else ()
-    same = offer_template(replace(offer, namespaces=earlier or offer.namespaces))
-    wanted, stored = (TEMPLATE.parse(each.object).spec.model_dump(by_alias=True) for each in (same, template))
-    stored["failSafe"] = bool(stored["failSafe"])  # an omitted value means false
-    if different := [f"spec.{name}" for name in wanted if wanted[name] != stored[name]]:
-        remedy = "add --name to keep both, or add --replace, which withdraws it from the namespaces and people that you leave out"
-        raise Invalid(Reason.INVALID, f"{template} exists with other options ({', '.join(different)}): {remedy}")
-    return replace(offer, namespaces=earlier + offer.namespaces)
-
-
-def _named_namespaces(template: Parent) -> tuple[str, ...]:
-    selectors = template.object["spec"].get("namespaceSelectors") or ()
-    expressions = (each for selector in selectors for each in selector.get("matchExpressions") or ())
-    return next((tuple(each["values"]) for each in expressions if (each["key"], each["operator"]) == (NAME_LABEL, "In")), ())
+def subjects_in(expression: str) -> list[Subject]:
+    """The subjects of a condition that the command has written. Empty for any other expression."""
+    found = [
+        Subject(SubjectKind.GROUP if group else SubjectKind.USER, json.loads(group or user, strict=False))
+        for group, user in _TERM.findall(expression)
+    ]
+    return found if _is_among(found) == expression else []

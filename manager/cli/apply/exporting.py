@@ -1,18 +1,24 @@
 """Prints the manifests of `copy` and `permit offer` for Git."""
 
 from collections.abc import Sequence
+from contextlib import AbstractAsyncContextManager
+from dataclasses import replace
 
 import click
 
 from apis.kind import Parent
+from apis.problems import Invalid
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import warn
+from manager.cli.plan_sources import PlanSources, looking
 from manager.client.apply.accounts import check_not_for_teams
 from manager.client.apply.session import Session
+from manager.client.inspect.planner import Planner
 from manager.client.inspect.rbac import rbac
 from manager.common.yaml_writer import to_yaml
 from manager.dryrun.folder import Folder
 from manager.dryrun.manifests import Found
+from manager.kube.config import load_server
 from policy.rbac.needs import RoleScope
 
 
@@ -23,11 +29,39 @@ def as_files(parents: Sequence[Parent]) -> list[Found]:
 
 async def export(session: Session, parents: Sequence[Parent], options: Options) -> None:
     """Print the parents after their ServiceAccounts and roles."""
+    await _print(session.planner_for(parents, Folder(as_files(parents))), parents, options)
+
+
+class _NoCluster(PlanSources):
+    @property
+    def offline(self) -> bool:
+        return True
+
+
+def without_cluster() -> AbstractAsyncContextManager[Planner]:
+    """A planner with the default settings, which knows the built-in kinds and no objects."""
+    return looking(_NoCluster(), lambda _text: None)
+
+
+def has_kubeconfig() -> bool:
+    """Whether a command without --kubeconfig and --context finds an API server to connect to."""
+    try:
+        load_server(None, None)
+    except Invalid:  # the caller reports that it reads no cluster
+        return False
+    return True
+
+
+async def export_from(planner: Planner, parents: Sequence[Parent], options: Options) -> None:
+    """Like `export`, with the planner of `without_cluster`."""
+    await _print(replace(planner, reader=Folder(as_files(parents))), parents, options)
+
+
+async def _print(planner: Planner, parents: Sequence[Parent], options: Options) -> None:
     if not options.force:
-        check_not_for_teams(parents, session.planner.accounts)
+        check_not_for_teams(parents, planner.accounts)
     manifests = [parent.object for parent in parents]
     if not options.skip_rbac:
-        planner = session.planner_for(parents, Folder(as_files(parents)))
         output = await rbac(planner, [parent.ref for parent in parents], RoleScope(options.scope))
         warn(output.warnings + output.notes)
         manifests = [*output.objects.values(), *manifests]

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from apis.problems import Unavailable
 from manager.cli.apply.options import Options, change_options, scope_option, split_commas
 from manager.cli.common import cluster_options, failing_plainly, in_loop
 from manager.cli.permit.options import Named, length
@@ -54,17 +55,23 @@ def _subjects_option(flag: str, name: str, text: str) -> Callable[[Callable[...,
     multiple=True,
     callback=split_commas,
     metavar="NAME,...",
-    help="Offer the role in these namespaces. Default: the namespace of the context.",
+    help="Offer the role in these namespaces. NAME- removes one. Default for a new offer: the namespace of the context.",
 )
 @click.option("-l", "--selector", metavar="SELECTOR", help="Offer it in the namespaces with these labels, also in later ones.")
-@_subjects_option("--to", "requesters", "Who may request the role. A name without `user:` is a group.")
+@_subjects_option("--to", "requesters", "Who may request the role. A name without `user:` is a group. NAME- removes one.")
 @_subjects_option("--approvers", "approvers", "Who may approve a request. No user can approve their own.")
 @_subjects_option("--auto", "automatic", "Who gets the role without an approval, such as an on-call group.")
-@click.option("--max-duration", type=length, default="1h", show_default=True, metavar="DURATION", help="The longest access.")
-@click.option("--fail-safe", is_flag=True, help="Let Kubernetes end the access even if Copyhold does not run.")
+@click.option("--max-duration", type=length, metavar="DURATION", help="The longest access. Default for a new offer: 1h.")
+@click.option("--fail-safe/--no-fail-safe", default=None, help="Let Kubernetes end the access even if Copyhold does not run.")
+@click.option(
+    "--cluster-wide/--no-cluster-wide",
+    default=None,
+    help="Grant the role in the whole cluster, as a role for Nodes needs. -n then only says where users request it.",
+)
 @click.option("--name", default="", metavar="NAME", help="The name of the template. Default: the name of the role.")
 @click.option("--replace", is_flag=True, help="Replace the options of an earlier run. Active permits continue.")
-@click.option("--export", is_flag=True, help="Print the manifests for Git, and write nothing.")
+@click.option("--export", is_flag=True, help="Print the manifests for Git, and write nothing. They include the live offer.")
+@click.option("--local", is_flag=True, help="With --export, read no cluster. That is the default without a kubeconfig.")
 @scope_option
 @change_options
 @cluster_options
@@ -76,24 +83,31 @@ def offer(
     requesters: tuple[Subject, ...],
     approvers: tuple[Subject, ...],
     automatic: tuple[Subject, ...],
-    max_duration: str,
-    fail_safe: bool,
+    max_duration: str | None,
+    fail_safe: bool | None,
+    cluster_wide: bool | None,
     name: str,
     replace: bool,
     export: bool,
+    local: bool,
     **given: Any,
 ) -> int:
     """Let users request a ClusterRole in a namespace, for a limited time.
 
     The command writes a GlobalResourcePermitTemplate, its ServiceAccount, and a GlobalTenantResource that binds the requesters
     and the reviewers. It shows its plan and asks, as `copyhold apply` does. A request needs a reason, and its record is kept for
-    at least 90 days. A second run with another -n adds these namespaces. `copyhold delete grpt/NAME` removes all of it.
+    at least 90 days. `copyhold delete grpt/NAME` removes all of it.
+
+    In a second run, each flag changes only its own field. -n, --to, --approvers and --auto add names, and NAME- removes one.
+    The plan lists the access that the run adds and removes.
 
     \b
     Examples:
       copyhold permit offer edit -n shop --to devs --approvers sre --max-duration 4h
       copyhold permit offer copyhold-incident -l stage=prod --auto oncall --fail-safe
       copyhold permit offer view -n shop,billing --to user:ann --approvers user:bob --export
+      copyhold permit offer node-reader -n ops --cluster-wide --to sre --approvers leads
+      copyhold permit offer edit --to qa,devs- --max-duration 2h
 
     \b
     Exit codes:
@@ -102,27 +116,36 @@ def offer(
       2  wrong usage
     """
     from manager.cli.apply.copying import namespace_selector
+    from manager.cli.apply.exporting import has_kubeconfig
     from manager.cli.apply.inputs import namespace_of, opened
-    from manager.cli.apply.offering import offer_role
-    from policy.apply.offer import Offer
+    from manager.cli.apply.offering import export_offer, offer_role
+    from policy.apply.offer_edit import Incomplete, OfferFlags, new_offer
 
     if namespaces and selector is not None:
         raise click.UsageError("choose the namespaces either with -n or with --selector")
-    if not requesters and not automatic:
-        raise click.UsageError("name who may request the role with --to, or with --auto if they need no approval")
-    if requesters and not approvers:
-        raise click.UsageError("--to needs --approvers: name who may approve, or use --auto for access without an approval")
+    if local and not export:
+        raise click.UsageError("--local writes nothing: add --export")
     name = name or re.sub(r"[^a-z0-9]+", "-", role.lower()).strip("-")
     if len(name) > _LONGEST_NAME or not re.fullmatch(r"[a-z0-9]+(-+[a-z0-9]+)*", name):
         raise click.UsageError(f"{name!r} cannot name the template: set --name to up to {_LONGEST_NAME} of a-z, 0-9 and -")
     options = Options(namespace="", **given)
     labels = None if selector is None else namespace_selector(selector, instead="-n")
-    if labels is None and not namespaces:
-        namespaces = (namespace_of(options),)
-    request = Offer(name, role, namespaces, labels, requesters, approvers, automatic, max_duration, fail_safe=fail_safe)
+    flags = OfferFlags(name, role, namespaces, labels, requesters, approvers, automatic, max_duration, fail_safe, cluster_wide)
+    has_cluster = not local and (options.kubeconfig is not None or options.context is not None or has_kubeconfig())
 
     async def work() -> int:
-        async with opened(options) as session:
-            return await offer_role(session, request, options, replaces=replace, exports=export)
+        try:
+            if replace or not has_cluster:
+                new_offer(flags, namespace_of(options))  # no live offer can complete the flags
+            if export and not has_cluster:
+                return await export_offer(flags, options)
+            async with opened(options) as session:
+                return await offer_role(session, flags, options, replaces=replace, exports=export)
+        except Incomplete as problem:
+            raise click.UsageError(str(problem)) from None
+        except Unavailable as problem:
+            if export:
+                problem.add_note("to print the manifests without the cluster, add --local")
+            raise
 
     return in_loop(work())

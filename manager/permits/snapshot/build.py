@@ -145,6 +145,14 @@ async def _prepare(
     return Prepared(snapshot, clear, trial.failure or not_continued(request))
 
 
+async def render_targets(plan_ctx: PlanContext, case: PermitRequest, now: datetime) -> list[Manifest]:
+    """The targets of a request, without their dry run, for which the ServiceAccount must exist. Raises a Problem."""
+    identity = case.account(plan_ctx.accounts)
+    readings = await SourceReader(plan_ctx, case, case.actor(identity)).readings()
+    groups = await _render_groups(plan_ctx, case, identity, readings, now)
+    return [whole(target.manifest) for group in groups for target in group.targets]
+
+
 async def recheck_snapshot(
     cluster: Cluster, plan_ctx: PlanContext, permit: Manifest, clear: Sequence[Manifest], now: datetime
 ) -> Prepared:

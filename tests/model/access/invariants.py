@@ -22,6 +22,8 @@ PROBES = ADMIN | {"patch resourcequotas quota"}
 
 PLACES = (*TEAMS, ACCOUNTS)
 RESOURCES = {
+    "ClusterRole": f"clusterroles.{RBAC}",
+    "ClusterRoleBinding": f"clusterrolebindings.{RBAC}",
     "NetworkPolicy": "networkpolicies.networking.k8s.io",
     "PersistentVolumeClaim": "persistentvolumeclaims",
     "ResourceQuota": "resourcequotas",

@@ -189,6 +189,69 @@ def roles_of_a_permit(desk: Desk) -> None:
     desk.grant()
 
 
+def offer(desk: Desk, words: str, *, code: int = 0, role: str = "", name: str = "offer") -> str:
+    """Run `permit offer`, by default for the role of the desk, and return the output."""
+    stage = desk.permits.stage
+    name = stage.name(name)
+    stage.made += [ref(VERSION, "GlobalResourcePermitTemplate", name), ref(VERSION, "GlobalTenantResource", f"offer-{name}")]
+    result = desk.run(f"permit offer {role or stage.name('pods')} --name {name} --yes {words.format(home=desk.permits.home)}")
+    assert result.exit_code == code, result.output
+    return result.output
+
+
+def offered(first: str, refused: str, *followed: str, code: int = 1) -> Callable[[Desk], None]:
+    """A row for the flags of `permit offer`: those of an earlier run, those that get the advice, and each alternative."""
+
+    def row(desk: Desk) -> None:
+        other = desk.permits.stage.namespace("other")
+        if first:
+            offer(desk, first)
+        desk.hears(offer(desk, refused.replace("OTHER", other), code=code))
+        for words in followed:
+            offer(desk, words.replace("OTHER", other).removesuffix(" RENAMED"), name="second" if "RENAMED" in words else "offer")
+        desk.grant()
+
+    return row
+
+
+def role_for_nodes(desk: Desk) -> None:
+    """The role has only cluster-scoped rules."""
+    role, rule = desk.permits.stage.name("nodes"), {"apiGroups": [""], "resources": ["nodes"], "verbs": ["list"]}
+    desk.permits.stage.create(ref(f"{RBAC}/v1", "ClusterRole", role) | {"rules": [rule]})
+    desk.hears(offer(desk, AUTO, code=1, role=role))
+    offer(desk, f"{AUTO} --cluster-wide", role=role)
+    desk.grant()
+
+
+def last_requester(desk: Desk) -> None:
+    """An administrator removes the only group of an offer."""
+    offer(desk, AUTO)
+    command = desk.hears(offer(desk, "--auto oncall-", code=1)).rpartition("`copyhold ")[2].partition("`")[0]
+    assert desk.run(f"{command} --yes").exit_code == 0
+    desk.grant()
+
+
+def rewritten_condition(desk: Desk) -> None:
+    """An administrator has written the condition, and then adds a group."""
+    stage = desk.permits.stage
+    template = ref(VERSION, "GlobalResourcePermitTemplate", stage.name("offer"))
+    offer(desk, AUTO)
+    stage.api.merge_patch(template, {"spec": {"approvals": {"conditions": ["'a' in requester.groups"]}}}).expect(200)
+    desk.hears(offer(desk, "--auto b", code=1))
+    stage.api.merge_patch(template, {"spec": {"approvals": {"conditions": ["'b' in requester.groups"]}}}).expect(200)
+    offer(desk, "--max-duration 2h")
+    desk.grant()
+
+
+def name_of_another_template(desk: Desk) -> None:
+    """An administrator has written a template with the name of the offer."""
+    desk.hears(offer(desk, f"{AUTO} --name {desk.template['metadata']['name']}", code=1))
+    offer(desk, AUTO)
+    desk.grant()
+
+
+AUTO = "-n {home} --auto oncall"
+
 PERMIT_ROWS: dict[str, Callable[[Desk], None]] = {
     ": a reviewer can deny it with: copyhold permit deny ": withdrawn_by_another,
     "): end it with: copyhold permit expire ": deleted_while_active,
@@ -199,4 +262,18 @@ PERMIT_ROWS: dict[str, Callable[[Desk], None]] = {
     "after that time, or first run `copyhold permit expire ": extended_with_a_changed_role,
     "if it contains the reason, extend without --reason": extended_with_another_reason,
     "add its file with -f, or use --context": roles_of_a_permit,
+    "--to needs --approvers: name who may approve": offered("", "-n {home} --to a", AUTO, "--to a --approvers b", code=2),
+    "name who may request the role with --to, or with --auto": offered("", "-n {home}", AUTO, code=2),
+    "change the labels of the namespace, or use another --name": offered("-l offered=yes --auto a", AUTO, f"{AUTO} RENAMED"),
+    "use another --name for a second offer, or name all namespaces in -n": offered(
+        AUTO, "-n OTHER --auto b", "-n OTHER --auto b RENAMED", "-n {home},OTHER --auto b"
+    ),
+    "add --cluster-wide and name them in --to or --auto": offered(
+        AUTO, "--cluster-wide", "--cluster-wide --auto oncall", "--cluster-wide -n {home} --auto b RENAMED"
+    ),
+    "to print only the flags of this command, add --local": offered(AUTO, f"{AUTO} --export", f"{AUTO} --export --local", code=0),
+    "in all namespaces and for these, add --cluster-wide": role_for_nodes,
+    ": to withdraw it, run `copyhold delete grpt/": last_requester,
+    "make the change with `kubectl edit ": rewritten_condition,
+    "is not from `permit offer`: use another --name": name_of_another_template,
 }

@@ -64,7 +64,9 @@ def test_an_offer_is_requested_approved_and_deleted(permits, terminal):
     approve = f"permit approve {stage.name('p')} -n {shop} --yes --wait"
     assert "copyhold-permit-reviewer" in terminal.run(f"{approve} --as eve --as-group other", 1)
     assert "copyhold-permit-reviewer" in terminal.run(f"{approve} --as dan --as-group devs", 1)
-    terminal.run(f"{approve} --as bob --as-group sre")
+    assert stage.name("p") in terminal.run("permit list -A --to-review --as bob --as-group sre")
+    assert "User/ann may " in terminal.run(f"permit show {stage.name('p')} -n {shop} --verbose")
+    assert len(terminal.run(f"{approve} --as bob --as-group sre").partition(": Approved")[0].splitlines()) <= 30
     eventually(lambda: terminal.may_edit("ann"))
 
     editor = permits.requester("editor")
@@ -140,12 +142,44 @@ def test_a_second_run_adds_a_namespace_and_a_replacement_withdraws_people(permit
     for namespace in (shop, mill):
         terminal.offer(f"-n {namespace} --to devs,user:ann --approvers sre --yes")
     assert subjects(shop) == subjects(mill) == [("Group", "devs"), ("User", "ann")]
-    assert "--replace" in terminal.offer(f"-n {shop} --to devs --approvers sre --yes", 1)
+    terminal.offer(f"-n {shop} --export")
+    assert f"includes the live offer {terminal.name}" in terminal.result.stderr
+    assert mill in terminal.result.stdout
+    assert mill not in terminal.offer(f"-n {shop} --to devs --approvers sre --export --local")
+
+    stage.api.merge_patch(terminal.template, {"spec": {"defaultDuration": "5m"}}).expect(200)
+    first = stage.read(terminal.template)["spec"]
+    assert "adds      requests by group qa" in terminal.offer("--to qa,user:ann- --auto devs --yes")
+    assert subjects(mill) == [("Group", "devs"), ("Group", "qa")]
+    assert terminal.offer("--to qa-,user:ann --auto devs- --yes").count("set by hand") == 1
+    assert stage.read(terminal.template)["spec"] == first
+
     terminal.offer(f"-n {shop} --to devs --approvers sre --yes --replace")
     assert (subjects(shop), subjects(mill)) == ([("Group", "devs")], [])
 
     assert "ClusterRole edti does not exist" in terminal.offer(f"-n {shop} --auto oncall --yes", 1, role="edti")
-    assert "does not exist: correct -n" in terminal.offer(f"-n {stage.name('typo')} --auto oncall --yes", 1)
+    assert "name a further approver" in terminal.offer("--to user:ann --approvers user:ann --name own --yes -n default", 1)
+    assert "does not exist: correct -n" in terminal.offer(f"-n {stage.name('typo')} --yes", 1)
+
+
+def test_a_cluster_wide_offer_grants_a_role_for_nodes_and_leaves_nothing(permits, terminal):
+    stage, role = permits.stage, permits.stage.name("nodes")
+    stage.create(
+        ref(f"{RBAC}/v1", "ClusterRole", role) | {"rules": [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["list"]}]}
+    )
+    words = f"-n {terminal.shop} --auto oncall --approvers sre --yes"
+    assert "add --cluster-wide" in terminal.offer(words, 1, role)
+    terminal.offer(f"{words} --cluster-wide", role=role)
+    assert "in the whole cluster, for up to 2h" in terminal.offer("--max-duration 2h --yes", role=role)
+    terminal.request("carol", "oncall", "--wait")
+    eventually(lambda: allowed(stage.api, "carol", verb="list", resource="nodes"))
+
+    terminal.run(f"permit expire {stage.name('p')} -n {terminal.shop}")
+    eventually(lambda: terminal.run(f"delete grpt/{terminal.name} --yes"))
+    assert not allowed(stage.api, "carol", verb="list", resource="nodes")
+    for kind in ("ClusterRole", "ClusterRoleBinding"):
+        stage.api.get(ref(f"{RBAC}/v1", kind, f"offer-{terminal.name}-reader")).expect(404)
+    assert generated(stage) == []
 
 
 @pytest.mark.parametrize("phase", ["Requested", "Approved"])
