@@ -90,12 +90,13 @@ class Policy:
     rollout: Pace = Pace.WAVES
     until: str = ""  # when the targets of a library's group are pruned, in RFC 3339
     confirm_deletion: bool = False
+    restart: bool = False
 
     @property
     def kept(self) -> "Policy":
         """The policy as the inventory stores it: without the fields that matter only to an apply."""
         plain = self.condition is None and self.protection is Protection.OBJECT and not self.merge_lists and not self.recreate
-        if plain and not self.wait:
+        if plain and not self.wait and not self.restart:
             return self
         return Policy(
             self.creation,

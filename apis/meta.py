@@ -57,6 +57,9 @@ REQUEST_RECONCILE = f"{GROUP}/reconcile-requested-at"
 RESUME_ROLLOUT = f"{GROUP}/resume-rollout"
 PAUSE_ROLLOUT = f"{GROUP}/pause-rollout"
 PROMOTE_ROLLOUT = f"{GROUP}/promote-rollout"
+RESTART = f"{GROUP}/restart"  # the label with which a workload accepts restarts
+RESTART_PREFIX = f"restart.{GROUP}/"  # the annotations of its Pod template
+RESTART_MANAGER = "copyhold-restart"  # their field manager; admission would take `copyhold.dev/...` for a parent
 GENERATED = f"{GROUP}/generated"
 """The label of each object that `copyhold rbac` prints."""
 

@@ -43,6 +43,7 @@ class Reason(StrEnum):
     HANDED_OVER = "HandedOver"  # the parent inherits the fields of another parent that no longer renders the target
     OVERRIDDEN = "Overridden"  # the target is applied, apart from the fields that an active permit forces
     SUPERSEDED = "Superseded"  # another client has changed a field of a permit, which leaves that field alone
+    RESTART_PENDING = "RestartPending"  # the target has new data, and a workload that uses it still has its old Pods
     CLEANED_UP = "CleanedUp"  # Kubernetes has deleted the finished Job, and its manifest is unchanged
 
     # Failures, ordered by who must act.

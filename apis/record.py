@@ -72,6 +72,7 @@ class Record:
     scope: str = ""  # the `spec.scope` to which `unit` refers; only for a role, a binding or a Secret
     templated: bool = False  # a CRD that an instance may delete, because it is known not to come from a `crds/` folder
     selected: bool = False  # its name comes from a source selector or an item, so a tenant may have chosen it
+    restart: str = ""  # with `policy.restart`: a digest of the data, and the state of its restart (`policy.restart.progress`)
     exclusive: str = ""  # digests of the protected fields of an adopted object that were once the parent's alone
 
     @property

@@ -83,6 +83,14 @@ class AdditionalMetadata(Ruled):
     """Annotations to add. Values are templates."""
 
 
+def _stated_kinds(group: "ResourceGroup") -> list[object]:
+    return [*(each.get("kind") for each in group.targets or ()), *(each.kind for each in group.namespaced_items or ())]
+
+
+def _may_have_values(kind: object) -> bool:
+    return not isinstance(kind, str) or not kind.isalnum() or kind.removesuffix("List") in ("", "ConfigMap", "Secret")
+
+
 class ResourceGroup(Ruled):
     """A group of targets with one policy. Copyhold applies what the sources render and prunes what they no longer render."""
 
@@ -110,6 +118,13 @@ class ResourceGroup(Ruled):
             "missingKey applies only to Go templates: set engine: gotemplate, or remove missingKey",
             lambda self: self.missing_key is None or self.engine is Engine.GOTEMPLATE,
             ("missingKey",),
+            "FieldValueForbidden",
+        ),
+        Rule(
+            "",  # CEL cannot read the kinds in `targets`. A rendered target is checked when it is placed.
+            "policy.restart applies only to Secrets and ConfigMaps: move the other kinds to a group without it",
+            lambda self: not self.policy.restart or all(map(_may_have_values, _stated_kinds(self))),
+            ("policy", "restart"),
             "FieldValueForbidden",
         ),
     )

@@ -147,12 +147,20 @@ class PermitTemplateSpec(Ruled):
             "FieldValueForbidden",
         ),
         Rule(
+            "self.resources.all(one, !has(one.policy.restart) || !one.policy.restart)",
+            "a permit template cannot use policy.restart, because the data of a permit never changes: remove it",
+            lambda self: not any(group.policy.restart for group in self.resources),
+            ("resources",),
+            "FieldValueForbidden",
+        ),
+        Rule(
             "self.resources.all(one, (!has(one.policy.protection) || one.policy.protection == 'Object')"
             " && (!has(one.policy.recreate) || !one.policy.recreate) && !has(one.policy.mergeLists)"
             " && (!has(one.policy.wait) || !one.policy.wait) && !has(one.policy.readyExpr))",
             "a permit template cannot use protection: Fields, recreate or mergeLists, nor wait or readyExpr: remove them",
             lambda self: all(
-                replace(group.policy.lower(), condition=None) == group.policy.lower().kept for group in self.resources
+                replace(group.policy.lower(), condition=None, restart=False) == group.policy.lower().kept
+                for group in self.resources
             ),
             ("resources",),
             "FieldValueForbidden",

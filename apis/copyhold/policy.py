@@ -35,6 +35,13 @@ class ResourcePolicy(Ruled):
             lambda self: self.ready_expr is None or bool(self.ready_expr.strip()),
             ("readyExpr",),
         ),
+        Rule(
+            "!has(self.readyExpr) || !has(self.restart) || !self.restart",
+            "with restart, the workloads decide the health of a target: replace readyExpr with wait: true",
+            lambda self: self.ready_expr is None or not self.restart,
+            ("readyExpr",),
+            "FieldValueForbidden",
+        ),
     )
 
     creation: Creation = Creation.OWNER
@@ -73,6 +80,10 @@ class ResourcePolicy(Ruled):
     ready_expr: Annotated[str, Field(max_length=4096)] | None = None
     """A CEL expression that is true if a target is healthy, such as `object.status.phase == 'Bound'`. It can use `object` and
     `now`, and it implies `wait`. If it reads a field that does not exist, the target is not healthy yet."""
+    restart: Annotated[bool, Strict(), UNSTORED_DEFAULT] = False
+    """When the data of a target changes, restarts the Deployments, StatefulSets and DaemonSets of its namespace that use it and
+    have the label `copyhold.dev/restart: "true"`. With `wait`, the target is healthy once they have rolled out. The group may
+    have only Secrets and ConfigMaps. Defaults to false. A permit template cannot use it."""
     rollout: Annotated[Pace, UNSTORED_DEFAULT] = Pace.WAVES
     """`Waves` (the default): with `spec.rollout`, a change of this group reaches the namespaces in waves. `Immediate`: it reaches
     all of them at once, even while the rollout is halted or paused. Use it for credentials."""
@@ -87,4 +98,5 @@ class ResourcePolicy(Ruled):
             ready_expr=self.ready_expr,
             rollout=self.rollout,
             confirm_deletion=self.confirm_deletion,
+            restart=self.restart,
         )

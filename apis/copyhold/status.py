@@ -149,6 +149,8 @@ class ProcessedItem(Ruled):
     """True for a Secret or ConfigMap with a condition. It counts as data, because it may have generated values."""
     selected: bool | None = None
     """True if the name comes from a source selector or an item of `forEach`. Such a target is not shared."""
+    restart: str | None = None
+    """With `policy.restart`: a digest of the applied data, and the state of an unfinished restart."""
     original: bool | None = None
     """True if the policy is `creation: TakeOver`, and there was no object to take over."""
     note: str | None = None

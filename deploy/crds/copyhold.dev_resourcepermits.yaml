@@ -317,6 +317,9 @@ spec:
                       description: True if the name comes from a source selector or an item of `forEach`. Such a target is
                         not shared.
                       type: boolean
+                    restart:
+                      description: 'With `policy.restart`: a digest of the applied data, and the state of an unfinished restart.'
+                      type: string
                     original:
                       description: 'True if the policy is `creation: TakeOver`, and there was no object to take over.'
                       type: boolean

@@ -186,6 +186,12 @@ spec:
                             not exist, the target is not healthy yet.
                           type: string
                           maxLength: 4096
+                        restart:
+                          description: 'When the data of a target changes, restarts the Deployments, StatefulSets and DaemonSets
+                            of its namespace that use it and have the label `copyhold.dev/restart: "true"`. With `wait`, the
+                            target is healthy once they have rolled out. The group may have only Secrets and ConfigMaps. Defaults
+                            to false. A permit template cannot use it.'
+                          type: boolean
                         rollout:
                           description: '`Waves` (the default): with `spec.rollout`, a change of this group reaches the namespaces
                             in waves. `Immediate`: it reaches all of them at once, even while the rollout is halted or paused.
@@ -203,6 +209,11 @@ spec:
                         message: 'readyExpr is empty: write a CEL expression, or omit the field'
                         reason: FieldValueInvalid
                         rule: '!has(self.readyExpr) || self.readyExpr.matches(''\\S'')'
+                      - fieldPath: .readyExpr
+                        message: 'with restart, the workloads decide the health of a target: replace readyExpr with wait:
+                          true'
+                        reason: FieldValueForbidden
+                        rule: '!has(self.readyExpr) || !has(self.restart) || !self.restart'
                     namespaceSelector:
                       description: Restricts the group to the namespaces in the scope that match this selector. Defaults to
                         all of them.
@@ -1129,6 +1140,9 @@ spec:
                       description: True if the name comes from a source selector or an item of `forEach`. Such a target is
                         not shared.
                       type: boolean
+                    restart:
+                      description: 'With `policy.restart`: a digest of the applied data, and the state of an unfinished restart.'
+                      type: string
                     original:
                       description: 'True if the policy is `creation: TakeOver`, and there was no object to take over.'
                       type: boolean

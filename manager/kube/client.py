@@ -354,12 +354,13 @@ class ApiCluster:
         subresource: str = "",
         proof: str = "",
         dry_run: bool = False,
+        actor: Actor | None = None,
     ) -> Manifest:
-        """Send a JSON merge patch as the controller, and return the full object.
+        """Send a JSON merge patch, by default as the controller, and return the full object.
 
         Raises Stale if the patch contains an outdated resourceVersion.
         """
-        headers = _MERGE_PATCH + _JSON + await self.proving(proof)
+        headers = _MERGE_PATCH + _JSON + self.acting(actor) + await self.proving(proof)
         return await self._patch(resource, namespace, name, patch, manager, subresource, headers, dry_run=dry_run)
 
     async def _patch(

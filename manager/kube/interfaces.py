@@ -185,8 +185,9 @@ class Cluster(ClusterReader, Protocol):
         manager: str = "",
         subresource: str = "",
         proof: str = "",
+        actor: Actor | None = None,
     ) -> Manifest:
-        """Send a JSON merge patch as the controller. Raises Stale if the patch contains an outdated resourceVersion."""
+        """Send a JSON merge patch, by default as the controller. Raises Stale if it contains an outdated resourceVersion."""
         ...
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest) -> Manifest:

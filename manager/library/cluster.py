@@ -142,11 +142,20 @@ class OwnerCluster(ApiCluster):
         subresource: str = "",
         proof: str = "",
         dry_run: bool = False,
+        actor: Actor | None = None,
     ) -> Manifest:
         """A JSON merge patch. Before the first patch of an owner that is not being finalized, its schema is checked."""
         if (resource, namespace, name) != self._where:
             return await super().merge_patch(
-                resource, namespace, name, patch, manager=manager, subresource=subresource, proof=proof, dry_run=dry_run
+                resource,
+                namespace,
+                name,
+                patch,
+                manager=manager,
+                subresource=subresource,
+                proof=proof,
+                dry_run=dry_run,
+                actor=actor,
             )
         if subresource:
             stored = self._owner.get("status") or {}

@@ -42,8 +42,10 @@ def _replaced(before: Any, after: Any, path: tuple[str, ...]) -> Iterator[object
             yield from _replaced(before.get(name), after.get(name), (*path, name))
     elif isinstance(before, list) and isinstance(after, list):
         old, new = [each for each in before if each not in after], [each for each in after if each not in before]
-        for pair in zip_longest(old, new) if old or new else [(str(before), str(after))]:  # only their order differs
-            yield from _replaced(*pair, path)
+        for one, other in zip_longest(old or [None], new):
+            yield from _replaced(one, other, path)
+        if not old and not new:  # only their order differs
+            yield path, before, after
     else:
         yield path, before, after
 

@@ -33,6 +33,7 @@ _WARNINGS = {
     Reason.HANDOVER_PENDING: Urgency.NOTE,
     Reason.CONTENTS_PENDING: Urgency.NOTE,
     Reason.TERMINATING: Urgency.NOTE,
+    Reason.RESTART_PENDING: Urgency.NOTE,
     Reason.KEPT_SINCE_UPGRADE: Urgency.NOTE,
     Reason.ACCOUNT_EXPOSED: Urgency.NOTE,
     Reason.ROLE_DELETION_PENDING: Urgency.NOTE,

@@ -3,7 +3,7 @@
 They differ from kstatus on purpose:
 
 - A running Job is Progressing, and a failed Pod is Unhealthy.
-- A deadline that a Deployment exceeded before the last apply is Progressing, because the status keeps it briefly after a revert.
+- A deadline that a Deployment exceeded before the last apply or restart is Progressing, because a revert keeps it briefly.
 - An unschedulable Pod stays Progressing, because an autoscaler may add a node.
 - Without `observedGeneration`, that of the Ready condition counts.
 - `Stalled` takes precedence over `Reconciling`, and init containers count as containers.
@@ -14,7 +14,7 @@ from dataclasses import replace
 from itertools import chain
 from typing import Any
 
-from apis.meta import RBAC, Key, Manifest
+from apis.meta import RBAC, RESTART_MANAGER, Key, Manifest
 from apis.problems import Problem
 from apis.reasons import Reason
 from apis.record import MESSAGE_LIMIT, Record
@@ -113,7 +113,7 @@ def _deadline(live: Manifest) -> Iterator[Health]:
     found = _condition(live, "Progressing")
     if found.get("reason") == "ProgressDeadlineExceeded":
         entries = _at(live, "metadata.managedFields", [])
-        applies = (entry for entry in entries if entry.get("manager", "").startswith(MANAGER_PREFIX))
+        applies = (entry for entry in entries if entry.get("manager", "").startswith((MANAGER_PREFIX, RESTART_MANAGER)))
         applied = max((entry.get("time", "") for entry in applies), default="")
         outdated = _at(live, "metadata.creationTimestamp", "") <= _at(found, "lastUpdateTime", "") < applied
         yield _health_from(Reason.PROGRESSING if outdated else Reason.UNHEALTHY, found, "")

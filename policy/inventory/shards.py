@@ -64,6 +64,7 @@ _SPARSE = {
     "sharers": "sharers",
     "exclusive": "exclusive",
     "scopes": "scope",
+    "restarts": "restart",
 }
 """The texts that only some records have, by their keys in a shard."""
 

@@ -10,7 +10,7 @@ from apis.parts import item_key
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
-from policy.kube.contents import CRD, is_access, is_stateless
+from policy.kube.contents import CRD, has_values, is_access, is_stateless
 from policy.plan.for_each.item_edits import recorded_digest
 from policy.ssa.fields import at, steps
 from policy.ssa.large_contents import are_base64, payload_digest
@@ -136,6 +136,9 @@ def place(
     if own_unit and where.policy.creation is Creation.TAKE_OVER:
         why = "creation: TakeOver would delete the namespace when it is no longer selected"
         raise Invalid(Reason.INVALID, f"{what}: {why}: move this target to a group with creation: Merge")
+    if where.policy.restart and not has_values(ref.key):
+        why = "policy.restart applies only to Secrets and ConfigMaps"
+        raise Invalid(Reason.INVALID, f"{what}: {why}: move this target to a group without it")
     _check_plain(manifest, what)
     _check_merged(manifest, where.policy, what)
 

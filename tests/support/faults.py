@@ -321,9 +321,10 @@ class Faulty:
         manager: str = "",
         subresource: str = "",
         proof: str = "",
+        actor: Actor | None = None,
     ) -> Manifest:
         send = lambda: self.inner.merge_patch(  # noqa: E731
-            resource, namespace, name, patch, manager=manager, subresource=subresource, proof=proof
+            resource, namespace, name, patch, manager=manager, subresource=subresource, proof=proof, actor=actor
         )
         return await self._pass(send, "merge_patch", resource, namespace, name, body=patch, subresource=subresource)
 

@@ -114,6 +114,7 @@ class Objects:
         manager: str = "",
         subresource: str = "",
         proof: str = "",
+        actor: Actor | None = None,
     ) -> Manifest:
         """RFC 7386. A status patch changes only the status."""
 

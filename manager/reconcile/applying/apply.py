@@ -24,6 +24,7 @@ from manager.reconcile.actions.outcome import Between, ExecuteOptions, Outcome, 
 from manager.reconcile.applying.executor import execute
 from manager.reconcile.applying.health import HealthChecks
 from manager.reconcile.applying.recreation import guard_batch
+from manager.reconcile.applying.restarts import Restarts
 from manager.reconcile.context import ReconcileContext, Result, Wait
 from manager.reconcile.planning.live import read_parent, resource_of
 from manager.reconcile.planning.plan_context import PlanRequest
@@ -192,7 +193,7 @@ async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks:
     """Execute a plan once. In the `last` attempt, a stale target counts as failed."""
     tally = _Tally(unsent={decision.key for decision in plan.writes})
     before = {key: state.records.get(key) for key in map(attrgetter("item.key"), plan.decisions)}
-    checks = HealthChecks(ctx, state, plan.owner)
+    checks, restarts = HealthChecks(ctx, state, plan.owner), Restarts(ctx, state)
 
     state.in_flight.update(tally.unsent)
     try:
@@ -205,6 +206,7 @@ async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks:
             if outcome.wrote or state.records.get(key) is before[key]:
                 _settle(ctx, state, outcome, tally.result)
                 checks.add(outcome)
+                restarts.add(outcome, before[key])
             if outcome.wrote and is_repair(decision):
                 state.retries.repaired(key, ctx.clock.monotonic())
             if outcome.wrote and is_rewrite(decision):
@@ -222,7 +224,7 @@ async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks:
         state.in_flight.difference_update(decision.key for decision in plan.writes)
 
     state.count_pruned(tally.pruned, ctx.clock.now().timestamp(), tally.data)
-    for unit, problem in await checks.run():
+    for unit, problem in (*await restarts.run(tally.result), *await checks.run()):
         tally.failed.setdefault(unit, []).append(problem)
     unfinished = {unit_of(decision) for decision in plan.decisions if decision.key in tally.stale} if tally.stale else set()
     for unit in {unit_of(decision) for decision in plan.decisions} - tally.failed.keys() - unfinished:

@@ -202,6 +202,10 @@ def _warnings(status_input: StatusInput) -> tuple[dict[Reason, str], list[str]]:
     if not status_input.parent.deleting and (terminating := _terminating(records)):
         head = f"waiting for the deletion of {counted(len(terminating), 'target')}"
         warnings[Reason.TERMINATING] = summarize(head, target_causes(terminating))
+    if restarts := list(records.with_reason(Reason.RESTART_PENDING)):
+        head = f"the restart for {counted(len(restarts), 'target')} is not complete"
+        warnings[Reason.RESTART_PENDING] = summarize(head, target_causes(restarts))
+        repeated.append(head)
     if status_input.rollout and (missing := missing_targets(records)):
         warnings[Reason.TARGETS_MISSING] = missing
     if closed := warnings.get(Reason.CLOSED_SINCE_UPGRADE):

@@ -12,6 +12,7 @@ from apis.record import SHARED, Record
 from manager.common.pacing import paced
 from manager.reconcile.applying.apply import Save, retry
 from manager.reconcile.applying.health import POLL_PERIOD, HealthChecks
+from manager.reconcile.applying.restarts import Restarts
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.planning.plan_context import NO_UNIT, PlanRequest, UnitProblem
 from manager.reconcile.planning.planner import Proposal, owner_of, plan_units
@@ -261,7 +262,7 @@ class Waves:
         evidence = self._evidence(rollout)
         after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
         if passes(before, after):
-            failures = await self._read_again(before)
+            failures = await self._read_again(before, result)
             for unit, problem in failures.items():
                 result.merge(retry(state, unit, [problem]))
             evidence = replace(self._evidence(rollout), unread=bool(failures))
@@ -330,13 +331,15 @@ class Waves:
         applies = sorted((record.last_apply, record.unit) for record in outdated if affects_wave(record) and record.last_apply)
         return Evidence(unready, {unit: parse_time(time) for time, unit in applies})
 
-    async def _read_again(self, progress: Progress) -> dict[str, Problem]:
+    async def _read_again(self, progress: Progress, result: Result) -> dict[str, Problem]:
         """Read the current wave. For the earlier ones, a watch is enough. Returns the problems by unit."""
         state = self._state
         checks = HealthChecks(self._ctx, state, owner_of(state.parent, state.last_plan.identity))
         checks.repeat(state.records.of((*progress.position.current, SHARED)), trust_watch=False)
         checks.repeat(state.records.of(progress.position.earlier - progress.position.current), trust_watch=True)
-        return dict(await checks.run())
+        restarts = Restarts(self._ctx, state)
+        restarts.repeat(state.records.of(progress.position.current))
+        return dict((*await checks.run(), *await restarts.run(result)))
 
     def _polls(self, progress: Progress, evidence: Evidence, now: datetime) -> Result:
         """Without a watch, read the awaited units often at first, and all changed units during an interval."""

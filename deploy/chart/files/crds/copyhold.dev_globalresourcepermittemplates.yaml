@@ -446,6 +446,12 @@ spec:
                             not exist, the target is not healthy yet.
                           type: string
                           maxLength: 4096
+                        restart:
+                          description: 'When the data of a target changes, restarts the Deployments, StatefulSets and DaemonSets
+                            of its namespace that use it and have the label `copyhold.dev/restart: "true"`. With `wait`, the
+                            target is healthy once they have rolled out. The group may have only Secrets and ConfigMaps. Defaults
+                            to false. A permit template cannot use it.'
+                          type: boolean
                         rollout:
                           description: '`Waves` (the default): with `spec.rollout`, a change of this group reaches the namespaces
                             in waves. `Immediate`: it reaches all of them at once, even while the rollout is halted or paused.
@@ -463,6 +469,11 @@ spec:
                         message: 'readyExpr is empty: write a CEL expression, or omit the field'
                         reason: FieldValueInvalid
                         rule: '!has(self.readyExpr) || self.readyExpr.matches(''\\S'')'
+                      - fieldPath: .readyExpr
+                        message: 'with restart, the workloads decide the health of a target: replace readyExpr with wait:
+                          true'
+                        reason: FieldValueForbidden
+                        rule: '!has(self.readyExpr) || !has(self.restart) || !self.restart'
                     namespaceSelector:
                       description: Restricts the group to the namespaces in the scope that match this selector. Defaults to
                         all of them.
@@ -1127,6 +1138,10 @@ spec:
                 deletion: Orphan'
               reason: FieldValueForbidden
               rule: self.resources.all(one, !has(one.policy.confirmDeletion) || !one.policy.confirmDeletion)
+            - fieldPath: .resources
+              message: 'a permit template cannot use policy.restart, because the data of a permit never changes: remove it'
+              reason: FieldValueForbidden
+              rule: self.resources.all(one, !has(one.policy.restart) || !one.policy.restart)
             - fieldPath: .resources
               message: 'a permit template cannot use protection: Fields, recreate or mergeLists, nor wait or readyExpr: remove
                 them'

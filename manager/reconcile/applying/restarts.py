@@ -1,0 +1,147 @@
+"""Restarts the workloads that use a target with `policy.restart`, after all writes of a plan. No watch shows their health."""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from itertools import islice
+
+from apis.intent import Identity
+from apis.meta import RESTART_MANAGER, Key, Manifest
+from apis.problems import Forbidden, Gone, Problem, Unavailable
+from apis.reasons import Reason
+from apis.record import Record
+from apis.values import value_class
+from manager.common.pacing import gathered
+from manager.kube.interfaces import Actor, Resource
+from manager.reconcile.actions.outcome import Outcome
+from manager.reconcile.applying.health import POLL_PERIOD
+from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.state import ParentState
+from policy.kube.timestamps import parse_time
+from policy.restart.progress import Restart, Stage, after_restart, unfinished, with_restart
+from policy.restart.workloads import KINDS, RESTARTER, SELECTOR, restart_patch, title, uses
+from policy.rollout.progress import Phase
+
+WORKLOADS = {kind: Resource("apps", "v1", kind, f"{kind.lower()}s", namespaced=True) for kind in KINDS}
+
+FIRST_POLL = 1.0
+"""The least seconds between two reads of the workloads. The delay grows with the time since the apply."""
+
+_NOT_INSTALLED = "upgrade the Helm chart on Kubernetes 1.30 or newer, or apply the manifests in deploy/restart"
+
+
+@value_class
+class _Unfinished:
+    """A target whose restart is not done. `applied` is its record without the report of the restart, and `shown` with it."""
+
+    applied: Record
+    shown: Record
+    waits: bool
+
+
+class Restarts:
+    """The restarts that follow one execution of a plan, or the checks that precede a wave."""
+
+    def __init__(self, ctx: ReconcileContext, state: ParentState) -> None:
+        self._ctx = ctx
+        self._state = state
+        self._by_namespace: dict[str, list[_Unfinished]] = {}
+
+    def add(self, outcome: Outcome, before: Record | None) -> None:
+        """Note in the record of a target whether its data has changed."""
+        desired, record = outcome.decision.item.desired, outcome.record
+        if desired is None or record is None or not (desired.policy.restart or record.restart):
+            return
+        live = outcome.live or outcome.decision.item.live
+        shown = with_restart(desired, before, record, live.version if live else "")
+        self._state.put(record.key, shown)
+        stage = Restart.of(shown).stage
+        if record.ok and record.reason is not Reason.TERMINATING and stage is not Stage.DONE:
+            # A team's later deployment must not make the parent unready.
+            has_passed = stage is not Stage.DUE and shown.ok and not self._is_in_wave(record)
+            self._add(replace(record, restart=shown.restart), shown, waits=desired.policy.wait and not has_passed)
+
+    def repeat(self, keys: Iterable[Key]) -> None:
+        """Make `run` read the healthy workloads of these targets again."""
+        for record in map(self._state.records.__getitem__, keys):
+            if record.restart and record.reason is Reason.SUCCEEDED and Restart.of(record).stage is Stage.AWAITED:
+                self._add(record, record, waits=True)
+
+    def _add(self, applied: Record, shown: Record, *, waits: bool) -> None:
+        self._by_namespace.setdefault(applied.key.namespace, []).append(_Unfinished(applied, shown, waits))
+
+    def _is_in_wave(self, record: Record) -> bool:
+        progress = self._state.rollout and self._state.rollout.progress
+        return progress is not None and progress.phase is not Phase.COMPLETE and record.unit in progress.position.current
+
+    async def run(self, result: Result) -> list[tuple[str, Problem]]:
+        """Patch and read the workloads, and add the next reads to `result`. Returns the problems with their units."""
+        failures: list[tuple[str, Problem]] = []
+        namespaces = iter(self._by_namespace.items())
+        while part := list(islice(namespaces, self._ctx.settings.width)):
+            for found in await gathered(self._restart(namespace, targets, result) for namespace, targets in part):
+                failures += found
+        return failures
+
+    async def _restart(self, namespace: str, targets: Sequence[_Unfinished], result: Result) -> list[tuple[str, Problem]]:
+        versions = {each.applied.key: version for each in targets if (version := Restart.of(each.applied).version)}
+        try:
+            workloads = [each for kind in KINDS for each in await self._list(kind, namespace)]
+        except Problem as problem:
+            return [self._failed(target, _explained(problem, "its workloads cannot be listed")) for target in targets]
+
+        patched: list[tuple[Manifest, Problem | None]] = [await self._patch(each, versions) for each in workloads]
+        failures = []
+        for target in targets:
+            key = target.applied.key
+            users = [(workload, problem) for workload, problem in patched if uses(workload, key)]
+            if refused := next((problem for _, problem in users if problem and key in versions), None):
+                failures.append(self._failed(target, refused))
+                continue
+            is_in_wave = self._is_in_wave(target.applied)
+            record = after_restart(target.applied, [each for each, _ in users], waits=target.waits, is_in_wave=is_in_wave)
+            self._put(target, record)
+            if Restart.of(record).stage is Stage.AWAITED:
+                age = (self._ctx.clock.now() - parse_time(record.last_apply)).total_seconds()
+                result.requeue_after(record.part, min(max(age / 4, FIRST_POLL), POLL_PERIOD))
+        return failures
+
+    @property
+    def _actor(self) -> Actor:
+        parent = self._state.parent
+        return Actor(Identity(self._ctx.settings.namespace, RESTARTER), parent.uid, restricted=parent.is_local)
+
+    async def _list(self, kind: str, namespace: str) -> list[Manifest]:
+        return (await self._ctx.cluster.list(WORKLOADS[kind], namespace, labels=SELECTOR, actor=self._actor)).items
+
+    async def _patch(self, workload: Manifest, versions: dict[Key, str]) -> tuple[Manifest, Problem | None]:
+        """The workload after its patch, if it needs one. A refusal does not keep the other workloads from theirs."""
+        if (patch := restart_patch(workload, versions)) is None:
+            return workload, None
+        resource, metadata = WORKLOADS[workload["kind"]], workload["metadata"]
+        try:
+            return await self._ctx.cluster.merge_patch(
+                resource, metadata["namespace"], metadata["name"], patch, manager=RESTART_MANAGER, actor=self._actor
+            ), None
+        except Gone:  # it was deleted after the list
+            return workload | {"spec": {}}, None
+        except Problem as problem:
+            return workload, _explained(problem, f"{title(workload)} is not restarted")
+
+    def _failed(self, target: _Unfinished, problem: Problem) -> tuple[str, Problem]:
+        """A failed read leaves the health as it was. The wave would otherwise need another interval."""
+        if not isinstance(problem, Unavailable) or Restart.of(target.applied).stage is Stage.DUE:
+            self._put(target, unfinished(target.applied, str(problem), waits=target.waits))
+        return target.applied.part, problem
+
+    def _put(self, target: _Unfinished, record: Record) -> None:
+        if self._state.records.get(record.key) == target.shown:  # otherwise an urgent batch has applied the target since
+            self._state.put(record.key, record)
+
+
+def _explained(problem: Problem, what: str) -> Problem:
+    if isinstance(problem, Forbidden) and problem.reason is not Reason.REFUSED:
+        return problem.reworded(f"{what}, because ServiceAccount {RESTARTER} lacks its roles: {_NOT_INSTALLED}")
+    remedy = (
+        ": allow the patch, or restart the workload yourself and remove its label" if problem.reason is Reason.REFUSED else ""
+    )
+    return problem.reworded(f"{what}: {problem}{remedy}")

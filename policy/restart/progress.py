@@ -1,0 +1,101 @@
+"""The state of a target's restart, which its record stores, and what the record reports in each state."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from enum import StrEnum
+from typing import NamedTuple
+
+from apis.meta import Key, Manifest, Ref
+from apis.reasons import Reason
+from apis.record import MESSAGE_LIMIT, Record
+from policy.health.rules import Health, judge
+from policy.kube.conditions import cut
+from policy.plan.messages.failures import some
+from policy.restart.workloads import never_rolls, title, why_held
+from policy.ssa.payload import Desired, digest_of
+
+_REPORTED = (Reason.PROGRESSING, Reason.UNHEALTHY, Reason.RESTART_PENDING)
+
+
+class Stage(StrEnum):
+    """How far the restart for the present data has come."""
+
+    DONE = ""
+    DUE = "due"  # a workload may still need its patch
+    AWAITED = "awaited"  # `policy.wait` checks the health of the workloads
+    HELD = "held"  # a workload keeps its old Pods until its team acts
+
+
+class Restart(NamedTuple):
+    """`Record.restart`."""
+
+    digest: str = ""  # of the applied data
+    stage: Stage = Stage.DONE
+    version: str = ""  # while it is due: the resourceVersion of the target, which the workloads get as an annotation
+
+    @classmethod
+    def of(cls, record: Record | None) -> "Restart":
+        """The stored state. An unknown stage counts as done."""
+        digest, stage, version, *_ = f"{record.restart if record else ''}::".split(":")
+        return cls(digest, next((each for each in Stage if each == stage), Stage.DONE), version)
+
+    def __str__(self) -> str:
+        return ":".join(self).rstrip(":")
+
+
+def data_digest(desired: Desired) -> str:
+    """A digest of the data alone. That of the payload also changes with a label."""
+    return digest_of([desired.manifest.get("data") or {}, desired.manifest.get("binaryData") or {}])
+
+
+def causes_restart(desired: Desired, record: Record | None) -> bool:
+    """Whether an apply restarts the workloads. A record without a digest is that of a create, an adoption or an upgrade."""
+    return desired.policy.restart and Restart.of(record).digest not in ("", data_digest(desired))
+
+
+def with_restart(desired: Desired, before: Record | None, record: Record, version: str) -> Record:
+    """The record after an apply or a skip. Until its workloads are read again, it reports what it did `before`."""
+    if not desired.policy.restart:
+        return replace(record, restart="")
+    restart = Restart.of(before)
+    if record.reason is Reason.SUCCEEDED and record.payload == desired.digest and version:
+        if causes_restart(desired, before):
+            due = replace(record, restart=str(Restart(data_digest(desired), Stage.DUE, version)))
+            return unfinished(due, "its workloads are not restarted yet", waits=desired.policy.wait)
+        restart = restart._replace(digest=data_digest(desired))
+
+    if before is not None and record.ok and restart.stage is not Stage.DONE and before.reason in _REPORTED:
+        return replace(record, restart=str(restart), ok=before.ok, reason=before.reason, message=before.message)
+    return record if record.restart == str(restart) else replace(record, restart=str(restart))
+
+
+def unfinished(record: Record, message: str, *, waits: bool) -> Record:
+    """Without `policy.wait`, the target stays Ready, so that no team can stop the other namespaces."""
+    reason = Reason.PROGRESSING if waits else Reason.RESTART_PENDING
+    return replace(record, ok=not waits, reason=reason, message=cut(message, MESSAGE_LIMIT))
+
+
+def after_restart(record: Record, users: Sequence[Manifest], *, waits: bool, is_in_wave: bool) -> Record:
+    """The record of an applied target whose labelled `users` are all patched. Their health counts until their wave has passed."""
+    restart = Restart(Restart.of(record).digest)
+    judged = ((each, judge(Ref.of(each).key, each)) for each in users if waits and not never_rolls(each))
+    if unready := [(each, health) for each, health in judged if health.reason is not Reason.SUCCEEDED]:
+        workload, health = min(unready, key=lambda pair: pair[1].reason is not Reason.UNHEALTHY)
+        others = f" ({len(unready) - 1} more of its workloads are not ready)" if unready[1:] else ""
+        message = cut(f"{_cause(workload, health, record.key)}{others}", MESSAGE_LIMIT)
+        return replace(
+            record, restart=str(restart._replace(stage=Stage.AWAITED)), ok=False, reason=health.reason, message=message
+        )
+
+    held = list(filter(None, map(why_held, users)))
+    stage = Stage.AWAITED if waits and is_in_wave and users else Stage.HELD if held else Stage.DONE
+    record = replace(record, restart=str(restart._replace(stage=stage)))
+    return unfinished(record, f"old Pods remain: {some(held)}", waits=False) if held else record
+
+
+def _cause(workload: Manifest, health: Health, target: Key) -> str:
+    pods = f"pods {workload['metadata']['name']}- --namespace {target.namespace}"  # `describe` matches the prefix of a name
+    is_ordered = workload["spec"].get("podManagementPolicy") == "OrderedReady"
+    stuck = ", and after a revert `kubectl delete pod` for one that has failed" if is_ordered else ""
+    cause = f"{health.cause}: {health.detail}" if health.detail else health.cause
+    return f"{title(workload)} is not ready after its restart: {cause}: run `kubectl describe {pods}`{stuck}"
