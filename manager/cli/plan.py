@@ -148,6 +148,7 @@ async def run_plan(
         from manager.client.inspect.effects import only_effects
         from manager.client.inspect.order_risks import with_order_risks
         from manager.client.inspect.plan import plan as make
+        from manager.client.inspect.restarts import with_restarts
 
         planner = replace(planner, omit=omit)
         reports = await with_order_risks(planner, await make(planner, names))
@@ -157,4 +158,6 @@ async def run_plan(
         if given is not None and given.keys and not names:
             own = {*given.keys, *(key._replace(namespace="") for key in given.keys)}  # the server ignores a needless namespace
             reports = await only_effects(reports, own, replace(planner, reader=given.before))
-        return Planned(await with_claims(planner, reports), await claims_deleted_by_user(planner, reports))
+        return Planned(
+            await with_restarts(planner, await with_claims(planner, reports)), await claims_deleted_by_user(planner, reports)
+        )

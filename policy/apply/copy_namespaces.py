@@ -5,7 +5,8 @@ from collections.abc import Iterator, Sequence
 from fnmatch import fnmatchcase
 from shlex import quote
 
-from apis.intent import Group, NameFilter
+from apis.copyhold.group import ResourceGroup
+from apis.intent import NameFilter
 from apis.meta import Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
@@ -44,7 +45,7 @@ def with_namespaces(earlier: Manifest | None, flags: NamespaceFlags, title: str)
     if earlier is not None and flags.patterns and not included and f"{_ANY}-" not in flags.patterns:
         raise Invalid(Reason.INVALID, _has_no_list(title, flags, has_selector="namespaceSelector" in group))
 
-    lists = {"include": _edited(included, flags.patterns), "exclude": _edited(names.get("exclude") or (), flags.excluded)}
+    lists = {"include": edited(included, flags.patterns), "exclude": edited(names.get("exclude") or (), flags.excluded)}
     if flags.patterns and not lists["include"]:
         raise Invalid(Reason.INVALID, f"--to leaves {title} no namespace: name another one, or delete the parent")
     _check_effect(flags, lists["include"], lists["exclude"], title)
@@ -66,11 +67,12 @@ def _removed(words: Sequence[str]) -> list[str]:
     return [word.removesuffix("-") for word in words if word.endswith("-")]
 
 
-def _edited(earlier: Sequence[str], words: Sequence[str]) -> list[str]:
+def edited(earlier: Sequence[str], words: Sequence[str]) -> list[str]:
+    """The list after the values of its flag."""
     return [each for each in dict.fromkeys((*earlier, *_added(words))) if each not in _removed(words)]
 
 
-def _covering(word: str, patterns: Sequence[str]) -> str:
+def covering(word: str, patterns: Sequence[str]) -> str:
     """The first pattern that covers this name, or equals this pattern. Otherwise ""."""
     is_name = re.fullmatch(r"[-a-z0-9]+", word)
     return next((each for each in patterns if each == word or (is_name and fnmatchcase(word, each))), "")
@@ -86,22 +88,23 @@ def _has_no_list(title: str, flags: NamespaceFlags, *, has_selector: bool) -> st
 
 def _check_effect(flags: NamespaceFlags, included: Sequence[str], excluded: Sequence[str], title: str) -> None:
     for name in _removed(flags.patterns):
-        if (pattern := _covering(name, included)) and not _covering(name, excluded):
+        if (pattern := covering(name, included)) and not covering(name, excluded):
             raise Invalid(Reason.INVALID, f"{title} would still copy to {pattern}: leave {name} out with --except {quote(name)}")
 
     earlier = [each for each in excluded if each not in flags.excluded]
     for name in (*_added(flags.patterns), *_removed(flags.excluded)):
-        if exclusion := _covering(name, earlier):
+        if exclusion := covering(name, earlier):
             remedy = f"to end that whole exclusion, add --except {quote(f'{exclusion}-')}"
             raise Invalid(Reason.INVALID, f"{title} excludes {exclusion}, so {name} would get no copy: {remedy}")
 
 
-def namespace_warnings(before: Group, after: Group) -> Iterator[str]:
-    """What a later run changes in the choice of namespaces, apart from the copies that its plan lists."""
-    old, new = (group.namespace_names or NameFilter() for group in (before, after))
+def namespace_warnings(before: Manifest, after: Manifest) -> Iterator[str]:
+    """What a later run changes in the namespaces of a group, apart from the copies that its plan lists."""
+    first, second = (ResourceGroup.model_validate(group).lower(0) for group in (before, after))
+    old, new = (group.namespace_names or NameFilter() for group in (first, second))
     if ended := [each for each in old.exclude if each not in new.exclude]:
         yield f"the exclusion of {', '.join(ended)} ends: such a namespace can get a copy from now on"
-    is_changed = (old.include, before.namespace_selector) != (new.include, after.namespace_selector)
-    if is_changed and new.include and after.namespace_selector is not None:
-        both = f"a namespace must be one of {', '.join(new.include)}, and also have the labels {after.namespace_selector}"
+    is_changed = (old.include, first.namespace_selector) != (new.include, second.namespace_selector)
+    if is_changed and new.include and second.namespace_selector is not None:
+        both = f"a namespace must be one of {', '.join(new.include)}, and also have the labels {second.namespace_selector}"
         yield f"{both}: to choose by these labels alone, use --to-all with --selector"

@@ -15,6 +15,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.selector import Selector
 from apis.values import value_class
+from policy.apply.copy_canary import with_canaries, without_canaries
 from policy.apply.copy_namespaces import NamespaceFlags, with_namespaces
 from policy.apply.field_managers import after_apply
 from policy.kube.label_selectors import label_selector
@@ -42,6 +43,8 @@ class CopyRequest:
     takes_over: bool = False
     labels: Mapping[str, str | None] = field(default_factory=dict)  # None removes a key
     annotations: Mapping[str, str | None] = field(default_factory=dict)
+    restarts: bool | None = None
+    canaries: tuple[str, ...] = ()
 
     @property
     def sources(self) -> str:
@@ -73,16 +76,23 @@ def ordered(selector: Selector) -> Selector:
 
 def source_of(parent: Parent) -> Query | None:
     """The source of a parent that only copies it, as those of the command do. Raises Invalid."""
-    group, *others = parent.intent().groups or (None,)
-    if group is None or others or group.targets or group.template or group.for_each or len(group.copies) != 1:
-        return None
-    return group.copies[0]
+    groups = parent.intent().groups
+    has_others = any(group.targets or group.template or group.for_each or len(group.copies) != 1 for group in groups)
+    sources = {query for group in groups for query in group.copies}
+    return None if has_others or len(sources) != 1 else sources.pop()
+
+
+def stated_spec(parent: Parent) -> Manifest:
+    """The spec without its defaults. Raises Invalid."""
+    return dict(KIND.parse(parent.object).spec.model_dump(mode="json", by_alias=True, exclude_defaults=True))
 
 
 def copy_parent(request: CopyRequest, live: Parent | None = None, *, replaces: bool = False) -> Manifest:
     """The manifest. It has the other fields of the `live` parent, unless the request `replaces` them. Raises Invalid."""
     account = request.account or Identity(ACCOUNTS_NAMESPACE, request.parent_name)
-    earlier: Manifest = {}
+    spec: Manifest = {"scope": "AllNamespaces"}
+    group: Manifest | None = None
+    canaries: tuple[str, ...] = ()
     if live is not None:
         source = source_of(live)
         if source is None or source.kind != request.source.kind:
@@ -91,14 +101,17 @@ def copy_parent(request: CopyRequest, live: Parent | None = None, *, replaces: b
         if live.intent().identity != Identity(source.namespace, live.name):  # the default of release 0.5.0
             account = request.account or live.intent().identity or account
         if not replaces:
-            earlier = KIND.parse(live.object).spec.model_dump(mode="json", by_alias=True, exclude_defaults=True)
+            spec = stated_spec(live)
+            if (found := without_canaries(spec["resources"])) is None:
+                raise Invalid(Reason.INVALID, f"{live} has groups that were written by hand: change it in its manifest")
+            group, canaries = found
 
     title = f"{KIND.kind} {request.parent_name}"
-    group = with_namespaces(earlier["resources"][0] if earlier else None, request.namespaces, title)
-    fields = {"serviceAccount": {"name": account.name, "namespace": account.namespace}, "resources": [_group(request, group)]}
-    spec = (earlier or {"scope": "AllNamespaces"}) | fields
-    manifest = {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": {"name": request.parent_name}, "spec": spec}
-    return _with_own_metadata(manifest, live.object) if live is not None and earlier else manifest
+    group = _group(request, with_namespaces(group, request.namespaces, title))
+    spec |= {"serviceAccount": {"name": account.name, "namespace": account.namespace}}
+    manifest = {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": {"name": request.parent_name}}
+    manifest["spec"] = with_canaries(spec, group, canaries, request.canaries, title)
+    return manifest if live is None or replaces else _with_own_metadata(manifest, live.object)
 
 
 def _group(request: CopyRequest, earlier: Manifest) -> Manifest:
@@ -110,6 +123,8 @@ def _group(request: CopyRequest, earlier: Manifest) -> Manifest:
         policy["creation"] = Creation.TAKE_OVER.value
     if (request.source.group, request.source.kind) == ("", "Secret"):
         policy["recreate"] = True
+    if request.restarts is not None:
+        policy = {name: value for name, value in (policy | {"restart": request.restarts}).items() if name != "restart" or value}
 
     stated = earlier.get("additionalMetadata") or {}
     given = {"labels": request.labels, "annotations": request.annotations}

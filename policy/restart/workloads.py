@@ -19,6 +19,11 @@ _LONGEST_NAME = 63
 _REFERENCES = {"Secret": ("secret", "secretRef", "secretKeyRef"), "ConfigMap": ("configMap", "configMapRef", "configMapKeyRef")}
 
 
+def is_labelled(workload: Manifest) -> bool:
+    """Whether its team accepts restarts."""
+    return text_at(workload, "metadata", "labels", RESTART) == "true"
+
+
 def uses(workload: Manifest, target: Key) -> bool:
     """Whether the Pods read the target through a volume or a variable. A pull secret needs no restart."""
     pod = at(workload, ("spec", "template", "spec")) or {}
@@ -55,10 +60,11 @@ def title(workload: Manifest) -> str:
     return f"{workload['kind']} {workload['metadata']['name']}"
 
 
-def command(verb: str, workload: Manifest) -> str:
+def command(verb: str, workload: Manifest, *words: str) -> str:
     """A kubectl command for the workload. Its name and its namespace need no quotes."""
     metadata = workload["metadata"]
-    return f"`kubectl {verb} {workload['kind'].lower()}/{metadata['name']} --namespace {metadata['namespace']}`"
+    named = f"{workload['kind'].lower()}/{metadata['name']}"
+    return f"`{' '.join(('kubectl', verb, named, *words, '--namespace', metadata['namespace']))}`"
 
 
 def never_rolls(workload: Manifest) -> bool:

@@ -16,13 +16,13 @@ _STATED_KIND = re.compile(rf"^kind: *[\"']?({'|'.join(WORKLOADS)})\b", re.MULTIL
 def declared_interval_warnings(intent: Intent) -> tuple[str, ...]:
     """The warning for a spec that is not rendered. The `minReadySeconds` of a copy's source is unknown."""
     groups = (group for group in intent.groups if group.policy.rollout is Pace.WAVES)
-    return _warnings(intent, (manifest for group in groups for manifest in _declared(group)))
+    return interval_warnings(intent, (manifest for group in groups for manifest in _declared(group)))
 
 
 def planned_interval_warnings(intent: Intent, plan: Plan) -> tuple[str, ...]:
     """The warning for the targets of a plan."""
     targets = filter(None, (decision.item.desired for decision in plan.decisions))
-    return _warnings(intent, (target.manifest for target in targets if target.policy.rollout is Pace.WAVES))
+    return interval_warnings(intent, (target.manifest for target in targets if target.policy.rollout is Pace.WAVES))
 
 
 def _declared(group: Group) -> Iterator[Manifest]:
@@ -32,7 +32,8 @@ def _declared(group: Group) -> Iterator[Manifest]:
         yield from ({"kind": kind} for kind in _STATED_KIND.findall(group.template))
 
 
-def _warnings(intent: Intent, manifests: Iterable[Manifest]) -> tuple[str, ...]:
+def interval_warnings(intent: Intent, manifests: Iterable[Manifest]) -> tuple[str, ...]:
+    """The warning for these manifests."""
     if intent.rollout is None or intent.rollout.interval:
         return ()
     kinds = sorted({manifest["kind"] for manifest in manifests if _is_available_at_once(manifest)})

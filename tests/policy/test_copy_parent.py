@@ -118,5 +118,42 @@ def test_replace_discards_them_and_names_the_exclusion_that_ends(live):
     request = CopyRequest(SOURCE, flags("a"), name="own")
     written = copy_parent(request, live[1], replaces=True)
     assert written == copy_parent(request)
-    (warning,) = namespace_warnings(*live[1].intent().groups, *Parent(KIND, written).intent().groups)
+    (warning,) = namespace_warnings(*live[0]["spec"]["resources"], *written["spec"]["resources"])
     assert warning.startswith("the exclusion of x ends")
+
+
+def after(*runs):
+    """The spec after these runs."""
+    live = None
+    for given in runs:
+        live = Parent(KIND, copy_parent(replace(CopyRequest(SOURCE), **given), live))
+    return live.object["spec"]
+
+
+PLAIN = {"namespaces": flags("t-*", "t-x")}
+CANARY = {"restarts": True, "canaries": ("t-dev",)}
+
+
+def test_only_the_group_of_the_canary_waits():
+    spec = after(PLAIN, CANARY, {"keys": ("k",), "namespaces": flags("", "t-y")})
+    assert spec == after({"namespaces": flags("t-*", "t-x t-y"), "keys": ("k",)} | CANARY)
+    assert [(each["policy"], each["namespaceNames"]) for each in spec["resources"]] == [
+        ({"recreate": True, "restart": True}, *names("t-*", "t-x t-y t-dev").values()),
+        ({"recreate": True, "restart": True, "wait": True}, *names("t-dev").values()),
+    ]
+    assert spec["rollout"] == {"canary": label_selector(Selector.of({"kubernetes.io/metadata.name": "t-dev"}))}
+    assert after(PLAIN | CANARY, {"restarts": False, "canaries": ("t-dev-",)}) == after(PLAIN)
+
+
+@pytest.mark.parametrize(
+    ("given", "words"),
+    [
+        ({"restarts": False}, "restarts nothing"),
+        ({"namespaces": flags("", "t-dev")}, "would not copy to its canary t-dev"),
+        ({"canaries": ("t-x",)}, "would not copy to its canary t-x"),
+        ({"canaries": ("other",)}, "would not copy to its canary other"),
+    ],
+)
+def test_a_canary_gets_no_copy_that_the_other_flags_leave_out(given, words):
+    with pytest.raises(Invalid, match=words):
+        after(PLAIN | CANARY, given)

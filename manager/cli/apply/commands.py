@@ -165,6 +165,19 @@ def reconcile(name: str, **given: Any) -> int:
     help="The name of the GlobalTenantResource. Default: copy-NAME-DIGEST. With it, a copy can get a new source or name.",
 )
 @click.option(
+    "--restart/--no-restart",
+    default=None,
+    help="When the data changes, restart the workloads that use a copy and have the label copyhold.dev/restart=true.",
+)
+@click.option(
+    "--canary",
+    "canaries",
+    multiple=True,
+    callback=split_commas,
+    metavar="NAMESPACE,...",
+    help="Update these namespaces first, and the others only when their workloads are healthy. NAMESPACE- removes one.",
+)
+@click.option(
     "--service-account",
     type=account,
     metavar="NAMESPACE/NAME",
@@ -196,6 +209,8 @@ def copy(
     labels: tuple[str, ...],
     annotations: tuple[str, ...],
     name: str,
+    restart: bool | None,
+    canaries: tuple[str, ...],
     service_account: Identity | None,
     take_over: bool,
     replace: bool,
@@ -215,6 +230,7 @@ def copy(
       copyhold copy secret -n platform --from-selector share=all --to-all
       copyhold copy secret/tls -n platform -l stage=prod --as ca --keys ca.crt
       copyhold copy secret/tls -n platform --label tier=edge --annotation owner-
+      copyhold copy secret/db -n platform --to 'team-*' --restart --canary team-staging
       copyhold copy configmap/proxy -n platform --to-all --export > proxy.yaml
 
     \b
@@ -227,6 +243,7 @@ def copy(
     from manager.cli.apply.copying import (
         NO_NAMESPACES,
         TAKEOVER_IN_GIT,
+        check_canaries,
         copy_object,
         metadata_of,
         namespace_selector,
@@ -241,6 +258,7 @@ def copy(
         raise click.UsageError(NO_NAMESPACES)
     if take_over and export:
         raise click.UsageError(TAKEOVER_IN_GIT)
+    check_canaries(canaries)
     sources = source_selector(source, from_selector, copy_name)
     if name and (len(name) > 253 or not re.fullmatch(r"[a-z0-9]+((-+|\.)[a-z0-9]+)*", name)):
         raise click.UsageError("--name is no valid name: use up to 253 lowercase letters, digits, dashes and dots")
@@ -251,7 +269,9 @@ def copy(
     async def work() -> int:
         async with opened(options) as session:
             ref = await source_ref(session, source, options, is_kind=sources is not None)
-            request = CopyRequest(ref, namespaces, copy_name, keys, name, service_account, sources, take_over, *metadata)
+            request = CopyRequest(
+                ref, namespaces, copy_name, keys, name, service_account, sources, take_over, *metadata, restart, canaries
+            )
             return await copy_object(session, request, options, replaces=replace, exports=export)
 
     return in_loop(work())

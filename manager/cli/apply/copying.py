@@ -1,5 +1,6 @@
 """The steps of `copyhold copy`: check the source, build the parent, and apply or print it."""
 
+import re
 from collections.abc import Iterator, Sequence
 from functools import partial
 
@@ -28,8 +29,18 @@ from manager.dryrun.object_names import named_kinds, named_object
 from manager.dryrun.user_reads import Unreadable
 from manager.reconcile.applying.ssa import resource_for
 from policy.account import resolve_account
+from policy.apply.copy_canary import without_canaries
 from policy.apply.copy_namespaces import is_pattern, namespace_warnings
-from policy.apply.copy_parent import CopyRequest, can_take_over, copy_parent, describe, ordered, source_of, without_takeover
+from policy.apply.copy_parent import (
+    CopyRequest,
+    can_take_over,
+    copy_parent,
+    describe,
+    ordered,
+    source_of,
+    stated_spec,
+    without_takeover,
+)
 from policy.apply.field_managers import FIELD_MANAGER
 from policy.apply.other_copies import Copiers, check_not_copied, copiers, same_source_notes
 from policy.apply.progress import argument
@@ -69,6 +80,12 @@ def metadata_of(flag: str, words: Sequence[str]) -> dict[str, str | None]:
             raise click.UsageError(f"{flag} {key!r}: {wrong[0] if wrong else 'only Copyhold sets this key: choose another one'}")
         given[key] = value if has_value else None
     return given
+
+
+def check_canaries(names: Sequence[str]) -> None:
+    """Refuse a value of --canary that is no name of a namespace."""
+    if wrong := [name for name in names if not re.fullmatch(r"[a-z0-9][-a-z0-9]{,63}", name)]:
+        raise click.UsageError(f"--canary: {wrong[0]!r} is no name of a namespace: write names without wildcards")
 
 
 def source_selector(source: str, text: str | None, copy_name: str) -> Selector | None:
@@ -161,9 +178,11 @@ def _changes(live: Parent | None, parent: Parent) -> Iterator[str]:
     """The warnings about a later run."""
     if live is None:
         return
-    (before,), (after,) = live.intent().groups, parent.intent().groups
-    yield from namespace_warnings(before, after)
-    old, new = before.copies[0], after.copies[0]
+    groups = (
+        without_canaries(each) or (each[0], ()) for each in (stated_spec(live)["resources"], stated_spec(parent)["resources"])
+    )
+    yield from namespace_warnings(*(group for group, _ in groups))
+    old, new = (each.intent().groups[0].copies[0] for each in (live, parent))
     if describe(old) != describe(new):
         yield f"{live} has copied {describe(old)} until now, and will copy {describe(new)} instead"
 

@@ -15,6 +15,7 @@ from manager.client.inspect.order_risks import with_order_risks
 from manager.client.inspect.plan import plan
 from manager.client.inspect.plan_report import Omission, OrderRisk, PlanReport
 from manager.client.inspect.planner import Planner
+from manager.client.inspect.restarts import with_restarts
 from manager.controller.cache import Cache
 from manager.controller.inventories import Inventories
 from manager.dryrun.folder import Folder, openapi
@@ -73,7 +74,7 @@ async def forecast(planner: Planner, parents: Sequence[Parent], before: Planner)
     risks = [(report.parent, risk) for report in planned for risk in report.risks]
     effects = await only_effects([replace(each, risks=()) for each in planned], keys, replace(before, omit=omissions.append))
     reports, unknown = [], []
-    for report in await with_claims(planner, effects):
+    for report in await with_restarts(planner, await with_claims(planner, effects)):
         if report.problem is not None and report.problem.reason == Reason.TENANTS_UNKNOWN and report.parent.ref.key in keys:
             unknown.append(report)
         else:

@@ -164,7 +164,8 @@ class ParentPlan:
         survey = Survey(intent, intent.rollout, stored.items)
         await survey.add(parent, proposal, reads)
         survey.conclude(records, is_running=stored.phase is not Phase.COMPLETE)
-        return with_waves(report, proposal, records, survey)
+        canaries = next((units for stage, units in survey.fleet.members.items() if stage.name), None)
+        return with_waves(replace(report, canaries=canaries), proposal, records, survey)
 
     async def _previewed(self, prediction: Prediction, state: PlanState, proposal: Proposal) -> PlanReport:
         owner = proposal.plan.owner

@@ -203,6 +203,7 @@ class PlanReport:
     data: frozenset[Key] = frozenset()  # the recorded targets that may contain data
     risks: tuple[OrderRisk, ...] = ()
     owner: Owner | None = None  # set if it has targets
+    canaries: frozenset[str] | None = None  # the units of the first stage, if spec.rollout has a canary or stages
 
 
 @value_class

@@ -70,7 +70,7 @@ class Restarts:
         self._by_namespace.setdefault(applied.key.namespace, []).append(_Unfinished(applied, shown, waits))
 
     def _is_in_wave(self, record: Record) -> bool:
-        progress = self._state.rollout and self._state.rollout.progress
+        progress = self._state.rollout.progress if self._state.rollout else None
         return progress is not None and progress.phase is not Phase.COMPLETE and record.unit in progress.position.current
 
     async def run(self, result: Result) -> list[tuple[str, Problem]]:

@@ -400,6 +400,11 @@ COMMAND_ROWS = {
             "add --force to take the object anyway": add("--force"),
         },
     ),
+    "copy with a canary that restarts nothing": row(
+        "{copy} --to {a},{b} --canary {a}",
+        source,
+        {"add --restart, or": add("--restart"), "end the canary with --canary": add("--canary {a}-")},
+    ),
     "copy to an excluded namespace": row(
         "{copy} --to {b}",
         then(source, run("{copy} --to {a} --except {b}")),

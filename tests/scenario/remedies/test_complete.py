@@ -16,6 +16,7 @@ FOLLOWED = {
     "permits/test_exceptions.py::test_a_field_goes_from_the_permit_to_the_present_value_of_the_parent": "Overridden",
     "permits/test_superseded.py::test_a_new_value_wins_until_the_permit_is_requested_again": "Superseded",
     "test_cleaned_up_jobs.py::test_a_job_runs_again_only_when_its_manifest_changes": "CleanedUp",
+    "restart/test_restart.py::test_a_paused_deployment_is_reported_and_not_awaited": "RestartPending",
     "test_drift.py::test_two_writers_that_fight_are_slowed_down_and_reported": "Contested",
     "test_fairness.py::test_a_tenant_at_its_limit_keeps_its_targets_and_gets_no_more": "TargetLimitReached",
     "test_generated_roles.py::test_a_deleted_prune_role_can_be_ended_while_its_parent_stays": "RoleDeletionPending",

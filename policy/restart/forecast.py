@@ -1,0 +1,52 @@
+"""What a plan says about the restarts of one parent."""
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from apis.intent import Pace
+from apis.meta import Manifest, Ref
+from policy.plan.messages.failures import counted, some
+from policy.restart.workloads import SELECTOR, command, is_labelled, never_rolls
+from policy.ssa.payload import Desired
+
+
+class Use(NamedTuple):
+    """A workload that uses a target with `policy.restart`."""
+
+    workload: Manifest
+    target: Desired
+    has_new_data: bool
+
+
+def restart_note(uses: Sequence[Use], *, has_new_data: bool, is_complete: bool) -> str:
+    """How many workloads the plan restarts, or else how many a later change would."""
+    keys = {Ref.of(each.workload).key for each in uses if is_labelled(each.workload) and each.has_new_data == has_new_data}
+    count = f"{'' if is_complete else 'at least '}{counted(len(keys), 'workload')}"
+    where = f" in {counted(len({key.namespace for key in keys}), 'namespace')}" if keys else ""
+    return f"the new data restarts {count}{where}" if has_new_data else f"a later change of the data restarts {count}{where}"
+
+
+def unlabelled_warnings(uses: Sequence[Use]) -> Iterator[str]:
+    """Name the workloads that keep the old data."""
+    found = {Ref.of(each.workload).key: each.workload for each in uses if not is_labelled(each.workload)}
+    if found:
+        names = some([f"{key.kind} {key.namespace}/{key.name}" for key in sorted(found)], 10)
+        yield f"without its label, a workload keeps the old data ({names}): run {command('label', found[min(found)], SELECTOR)}"
+
+
+def awaited(uses: Sequence[Use]) -> list[Use]:
+    """Those whose failure halts a rollout."""
+    restarted = (each for each in uses if is_labelled(each.workload) and not never_rolls(each.workload))
+    running = (each for each in restarted if each.workload["spec"].get("replicas") != 0)
+    return [each for each in running if each.target.policy.wait and each.target.policy.rollout is Pace.WAVES]
+
+
+def rollout_warnings(targets: Sequence[Desired], uses: Sequence[Use], canaries: frozenset[str] | None) -> Iterator[str]:
+    """Why `spec.rollout` would let bad data through. `canaries` are the units of its first stage, if it has stages."""
+    if any(target.policy.rollout is Pace.IMMEDIATE for target in targets):
+        yield "with policy.rollout: Immediate, bad data restarts the workloads of all namespaces at once: remove that field"
+    elif not any(target.policy.wait for target in targets):
+        yield "no failed restart can halt the rollout: set policy.wait: true in a group for the canary namespaces"
+    elif canaries is not None and not any(each.target.unit in canaries for each in awaited(uses)):
+        places = f" in {some(sorted(canaries))}" if canaries else ""
+        yield f"the canary has no workload to test new data: give a running workload{places} that uses it the label {SELECTOR}"
