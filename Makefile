@@ -124,7 +124,7 @@ chart: ## Copy deploy/crds, deploy/manager, deploy/restart and deploy/families i
 	cp -R deploy/crds deploy/manager deploy/restart deploy/families deploy/chart/files/
 	rm deploy/chart/files/manager/namespace.yaml
 	find deploy/chart/files -name kustomization.yaml -delete
-	cp deploy/manager/roles-users.yaml manager/client/examples/
+	cp deploy/manager/roles-users.yaml deploy/restart/restarter.yaml manager/client/examples/
 
 docs: $(READY) ## Generate the reference pages in docs/reference
 	$(BIN)/python -c 'from pathlib import Path; from apis.reference import pages; \

@@ -32,6 +32,7 @@ nav:
       - guides/copy-secret.md
       - guides/baseline.md
       - guides/rollouts.md
+      - guides/restart.md
       - guides/emergency-access.md
       - guides/exceptions.md
       - guides/audit.md

@@ -21,7 +21,7 @@ from manager.cli.signals import until_signal
 from manager.cli.up_stack import live
 from manager.client.examples.example import Setup
 from manager.client.examples.load import Load, example_tenants, example_users, load
-from manager.client.examples.roles import user_roles
+from manager.client.examples.roles import restarter_roles, user_roles
 from manager.embedded import kubeconfig
 from manager.embedded.cluster import Embedded
 from manager.embedded.storage.journal import InUse
@@ -52,7 +52,8 @@ async def up(settings: UpSettings) -> int:
 
 async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
     is_new = settings.data is None or not any(settings.data.glob("*"))  # in a stored cluster, a role could widen access
-    setups = [Setup(Path(), user_roles(), ()), loaded.setup] if is_new else [loaded.setup]
+    roles = (*user_roles(), *restarter_roles(settings.controller.namespace))
+    setups = [Setup(Path(), roles, ()), loaded.setup] if is_new else [loaded.setup]
     async with _embedded_cluster(settings) as cluster, _kubeconfig_file(settings, cluster, place):
         for note in loaded.notes:
             say(f"copyhold: {note}")

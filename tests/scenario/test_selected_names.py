@@ -86,9 +86,10 @@ def test_a_source_adds_nothing_to_a_stated_target_of_the_same_parent(stage):
 
 @pytest.mark.e2e
 @pytest.mark.parametrize("first", ["copies", "baseline"])
-def test_a_selected_copy_is_merged_only_if_the_other_parent_allows_further_fields(stage, first):
+@pytest.mark.parametrize("way", ["selector", "item"])
+def test_a_selected_target_is_merged_only_if_the_other_parent_allows_further_fields(stage, way, first):
     stage.manager(patience=0)
-    teams = Teams(stage, "selector")
+    teams = Teams(stage, way)
     teams.groups["copies"] |= {"policy": {"creation": "Merge"}}
     parents = {first: teams.create(first)}
     stage.ready(parents[first])
@@ -118,3 +119,15 @@ def test_a_parent_that_states_the_name_does_not_remove_a_generated_value(stage):
     before = stage.read(secret)["data"]
     shows(stage, teams.create("named"), "Failed", "is never shared")
     assert stage.read(secret)["data"] == before
+
+
+@pytest.mark.e2e
+def test_a_group_merges_into_its_own_item_although_another_parent_protects_it(stage):
+    stage.manager(patience=0)
+    teams = Teams(stage, "item")
+    stage.ready(teams.create("baseline"))
+    labelled = ref(*POLICIES.values(), "{{ item.metadata.name }}")
+    labelled["metadata"]["labels"] = {"seen": "true"}
+    teams.groups["labels"] = group(labelled, forEach=POLICIES, policy={"creation": "Merge", "protect": False})
+    stage.ready(teams.create("labels"))
+    assert stage.read(teams.target)["metadata"]["labels"]["seen"] == "true"

@@ -286,7 +286,7 @@ async def write_change(session: Session, change: ChangeSet, warnings: list[str])
         if write.key in change.roles.wanted:
             await write_role(session, write, warnings)
         else:
-            stored[write.key] = await _apply_when_served(session, write, changed, is_in_new_namespace=write.key.namespace in new)
+            stored[write.key] = await _apply_when_served(session, write, changed, new)
     parents = []
     for parent in change.parents:
         current = Parent(parent.kind, stored[parent.ref.key]) if parent.ref.key in stored else await session.read(parent)
@@ -296,16 +296,18 @@ async def write_change(session: Session, change: ChangeSet, warnings: list[str])
     return parents
 
 
-async def _apply_when_served(session: Session, write: Write, changed: set[Key], *, is_in_new_namespace: bool) -> Manifest:
-    """Controllers fill a new namespace, for example with the ServiceAccount `default`. No plan can show that."""
+async def _apply_when_served(session: Session, write: Write, changed: set[Key], new_namespaces: set[str]) -> Manifest:
+    """No plan can show how the run itself changes an object: controllers fill a new namespace, and a CRD prunes fields."""
+    has_new_schema = definition_of(write.resource) in changed
+    is_bound = not has_new_schema and write.key.namespace not in new_namespaces
     for delay in _KIND_DELAYS:
         try:
-            return await apply(session.cluster, write, is_bound=not is_in_new_namespace)
+            return await apply(session.cluster, write, is_bound=is_bound)
         except Gone as problem:
             if problem.what != "kind":
                 raise
         except Invalid:
-            if definition_of(write.resource) not in changed:
+            if not has_new_schema:
                 raise
         await asyncio.sleep(delay)
-    return await apply(session.cluster, write, is_bound=not is_in_new_namespace)
+    return await apply(session.cluster, write, is_bound=is_bound)

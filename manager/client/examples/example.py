@@ -30,6 +30,7 @@ from manager.dryrun.files import parse_one, read_text
 from manager.dryrun.manifests import Found, read
 from policy.account import by_family
 from policy.plan.order import rank
+from policy.ssa.fields import at
 
 EXPECT, PARENT, CLUSTER = "expect.yaml", "parent.yaml", "cluster"
 LARGEST = 4 * 1024 * 1024
@@ -103,6 +104,12 @@ class Example:
     def accounts(self) -> dict[Family, Identity]:
         """The ServiceAccounts that the script names for the API groups whose objects cannot name one."""
         return accounts_of(self.script)
+
+    @property
+    def restarts(self) -> bool:
+        """Whether a parent of the example has `policy.restart`."""
+        specs = (each.get("spec") for each in self._manifests() if each["kind"].endswith("TenantResource"))
+        return any(at(group, ("policy", "restart")) for spec in specs for group in at(spec, ("resources",)) or ())
 
     @property
     def permits(self) -> bool:

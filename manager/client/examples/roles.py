@@ -1,5 +1,6 @@
-"""Provides Copyhold's ClusterRoles for users to the examples that bind them. `make chart` copies the file from `deploy`."""
+"""Provides Copyhold's roles to the examples that need them. `make chart` copies the files from `deploy`."""
 
+import json
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
@@ -15,6 +16,13 @@ def user_roles() -> tuple[Manifest, ...]:
     """The shipped ClusterRoles. They have no aggregation labels, so `edit` and `admin` do not change."""
     roles = list(yaml.load_all(SHIPPED.read_text(encoding="utf-8"), yaml.CSafeLoader))
     return tuple(_standalone(role, roles) for role in roles)
+
+
+def restarter_roles(namespace: str) -> tuple[Manifest, ...]:
+    """The policy and the role for restarts by a controller in this namespace. A local controller may impersonate anyone."""
+    text = SHIPPED.with_name("restarter.yaml").read_text(encoding="utf-8")
+    objects = json.loads(json.dumps(list(yaml.load_all(text, yaml.CSafeLoader))).replace("copyhold-system", namespace))
+    return tuple(each for each in objects if "namespace" not in each["metadata"])
 
 
 def _standalone(role: Manifest, roles: Sequence[Manifest]) -> Manifest:

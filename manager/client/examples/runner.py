@@ -28,6 +28,7 @@ from manager.client.examples.capsule import admitted, with_tenants_first
 from manager.client.examples.checker import ExampleChecker
 from manager.client.examples.elector import ExampleElector
 from manager.client.examples.example import CLUSTER, Example
+from manager.client.examples.roles import restarter_roles
 from manager.client.examples.script import Expect, ScriptStep
 from manager.client.install.installer import install, temporary_install
 from manager.client.install.uninstall import managers
@@ -177,7 +178,7 @@ class _Runner:
             in_process(wiring, begun=lambda cache: _set_cache(elector, cache))
         )
         self.checker = ExampleChecker(self.client, self.example.makes())
-        for role in self.example.setup.roles:
+        for role in (*self.example.setup.roles, *(restarter_roles(namespace) if self.example.restarts else ())):
             if not await self._exists(Ref.of(role)):
                 await self._put(role)
         setup = await with_tenants_first(self.client, self.example.setup) if self.capsule else self.example.setup

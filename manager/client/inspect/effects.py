@@ -60,7 +60,7 @@ def difference(report: PlanReport, earlier: PlanReport | None) -> PlanReport:
 def _action(target: PlannedTarget) -> Hashable:
     """It is equal in two plans that do the same to an object, at the same time."""
     desired = target.decision.item.desired
-    content = desired.digest if desired and target.count != "skipped" else ""  # a skipped one may have a random value
+    content = desired.digest if desired and target.count not in ("skipped", "conflict") else ""  # it may be random
     write = target.count, target.reason, content, target.preview.recreated, target.granted, target.revoked
     return target.decision.key, write, target.waits, target.later and _action(target.later)
 

@@ -133,7 +133,9 @@ class PlannedTarget:
     @property
     def message(self) -> str:
         """The message of the failure, or else of the decision."""
-        return str(self.preview.problem) if self.preview.problem is not None else self.decision.message
+        if self.preview.problem is not None:
+            return str(self.preview.problem)
+        return "" if self.preview.recreated else self.decision.message  # that of a takeover promises the same UID
 
     @property
     def note(self) -> str:

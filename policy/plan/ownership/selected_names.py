@@ -37,8 +37,8 @@ def added_by_selection(first: Desired, second: Desired) -> str:
 def creators_to_check(item: Item, parent: Parent) -> list[Holding]:
     """The other parents whose records decide whether the object may be shared.
 
-    `creation: Merge` asks for sharing. A selected copy, whose content a tenant chooses too, still adds nothing to a whole
-    protected object. A takeover of the unit's own Namespace would delete it when it is no longer selected.
+    `creation: Merge` asks for sharing, but a selected name reaches a whole protected object only if that object is the item.
+    A takeover of the unit's own Namespace would delete it when it is no longer selected.
     """
     desired = item.desired
     if desired is None or item.live is None or not item.peers or not parent.traits.has_groups:
@@ -49,7 +49,7 @@ def creators_to_check(item: Item, parent: Parent) -> list[Holding]:
     creators = [hold for hold in item.kept_by if hold.mark == "created"]
     if desired.policy.creation is not Creation.MERGE:
         return creators
-    is_checked = desired.selected and desired.is_copy
+    is_checked = desired.selected and desired.item != str(item.key)
     return [hold for hold in creators if is_checked and hold.protects and hold.protection != Protection.FIELDS]
 
 

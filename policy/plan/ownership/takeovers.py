@@ -47,7 +47,8 @@ def _notes(item: Item, live: Live) -> Iterator[str]:
     if is_taking and is_from_helm:
         namespace, name = release.groups() if release else ("NAMESPACE", "RELEASE")
         yield (
-            "it was part of a Helm release, so `helm uninstall` would delete it, or hang if it is protected: instead, run "
+            "it was part of a Helm release, so `helm uninstall` would delete it, or hang if it is protected, unless the chart "
+            "has dropped it: only if you want to end the whole release and keep its objects, run "
             f"`kubectl delete secret -n {namespace} -l owner=helm,name={name}`, and then remove creation: TakeOver"
         )
 

@@ -53,6 +53,8 @@ def test_a_new_field_of_a_crd_can_be_used_in_the_same_run(stage, admin):
     both = {"spec": {"a": "1", "b": "2"}}
     admin.run("apply --yes", parent_of(stage, space, A), new | both, old | both, definition("a", "b"))
     assert [stage.read(each)["spec"] for each in (old, new)] == [both["spec"]] * 2
+    admin.run("apply --yes", parent_of(stage, space, A), definition("a"), old | {"spec": {"a": "1"}})
+    assert stage.read(old)["spec"] == {"a": "1"}
 
 
 def test_other_clients_may_write_other_fields_during_the_question(stage, admin):

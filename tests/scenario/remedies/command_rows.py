@@ -13,6 +13,7 @@ from tests.scenario.remedies.scene import GLOBAL, LOCAL, Row, Scene, Step
 from tests.support.api import Manifest, ref
 from tests.support.helm_records import in_release, revision
 from tests.support.printed_rbac import Printed, apply_printed
+from tests.support.restarts import install_restarter
 from tests.support.stage import RBAC, VERSION, config_map, group
 
 CLUSTER = "--context real"
@@ -402,7 +403,7 @@ COMMAND_ROWS = {
     ),
     "copy with a canary that restarts nothing": row(
         "{copy} --to {a},{b} --canary {a}",
-        source,
+        then(source, lambda scene: install_restarter(scene.admin)),
         {"add --restart, or": add("--restart"), "end the canary with --canary": add("--canary {a}-")},
     ),
     "copy to an excluded namespace": row(
