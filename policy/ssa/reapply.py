@@ -14,7 +14,7 @@ from apis.values import value_class
 from policy.ssa.entries import Entries, entries_of, granted, part_of, union
 from policy.ssa.field_sets import ANNOTATIONS, LABELS, Field, Fields, as_tree, fields_of, has_key, key_of, with_ancestors
 from policy.ssa.payload import LAST_APPLIED, SERVER_SET, is_mark
-from policy.ssa.writers import HELM, clients
+from policy.ssa.writers import clients, is_helm
 
 _CLIENT_SIDE = "kubectl-client-side-apply"
 _FLUX = "kustomize-controller"
@@ -24,7 +24,6 @@ _ARGO_KEYS = ("app.kubernetes.io/instance", "argocd.argoproj.io/tracking-id", "a
 _ADDED_KEYS: dict[str, tuple[str, ...]] = {
     **dict.fromkeys(("kubectl", _CLIENT_SIDE), ("applyset.kubernetes.io/part-of",)),
     **dict.fromkeys(("argocd-controller", "argocd-application-controller"), _ARGO_KEYS),
-    **dict.fromkeys(HELM, _HELM_KEYS),
     _FLUX: ("kustomize.toolkit.fluxcd.io/name*",),
 }
 """The field managers of the known tools, with the labels and annotations that they add to each manifest."""
@@ -82,9 +81,13 @@ def _tool(live: Manifest, manifest: Manifest) -> Manifest:
         return len(stated & (fields_of(entry) if last is None else _stated(last, owned)))
 
     entries = clients(live)
-    known = [entry for entry in entries if entry.get("manager") in _ADDED_KEYS or _last_applied(live, entry)]
+    known = [entry for entry in entries if _added_keys(entry) or _last_applied(live, entry)]
     appliers = [entry for entry in entries if entry.get("operation") == "Apply" and (overlap(entry) or len(entries) == 1)]
     return max(known or appliers, key=lambda entry: (overlap(entry), entry.get("time", "")), default=_NO_TOOL)
+
+
+def _added_keys(entry: Manifest) -> tuple[str, ...]:
+    return _HELM_KEYS if is_helm(entry) else _ADDED_KEYS.get(entry.get("manager", ""), ())
 
 
 def _stated(manifest: Manifest, owned: Manifest) -> Fields:
@@ -117,7 +120,7 @@ def _as_sent(live: Manifest, manifest: Manifest, tool: Manifest) -> Manifest:
     fixed = {*SERVER_SET, "namespace"}
     metadata = {name: value for name, value in manifest["metadata"].items() if name not in fixed}
     metadata |= {name: value for name, value in live["metadata"].items() if name in fixed}
-    added = (LAST_APPLIED, *_ADDED_KEYS.get(tool["manager"], ()))
+    added = (LAST_APPLIED, *_added_keys(tool))
     for place in ("labels", "annotations"):
         present = live["metadata"].get(place) or {}
         keys = {key: value for key, value in present.items() if is_mark(key) or has_key((*LABELS, f"f:{key}"), added)}

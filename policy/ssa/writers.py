@@ -135,6 +135,16 @@ def is_unknown(entry: Manifest) -> bool:
     return name in (WIPED, velero.FIELD_MANAGER) or name.startswith("copyhold")
 
 
+def is_helm(entry: Manifest) -> bool:
+    """Whether Helm has written this entry. A program that embeds Helm, such as Terraform, has its own field manager."""
+    name: str = entry.get("manager", "")
+    if name in HELM:
+        return True
+    if name in TOOLS or name.startswith("kubectl") or is_unknown(entry):  # they may have copied the annotation
+        return False
+    return (*ANNOTATIONS, "f:meta.helm.sh/release-name") in fields_of(entry)
+
+
 def is_tracked(fields: Fields) -> bool:
     """Whether the fields include a key by which a tool tracks the object."""
     return any(has_key(field, TRACKING) for field in fields)

@@ -8,8 +8,8 @@ from policy.plan.decision import Decision
 from policy.plan.ownership.precedence import locks
 from policy.ssa.entries import entries_of
 from policy.ssa.origin import PERMIT_MANAGER
-from policy.ssa.ownership import entry_of, summarize
-from policy.ssa.writers import HELM
+from policy.ssa.ownership import summarize
+from policy.ssa.writers import HELM, is_helm
 
 _FLUX = "kustomize-controller"
 _GITOPS = {"argocd-controller": "Argo CD", "argocd-application-controller": "Argo CD", _FLUX: "Flux"}
@@ -39,11 +39,14 @@ def blocked_tools(decision: Decision, after: Manifest, managers: Collection[str]
     """One text for each tool that fails because of the permit."""
     namespace, name = (text_at(after, "metadata", "annotations", f"meta.helm.sh/release-{key}") for key in ("namespace", "name"))
     release = f"Helm release {namespace}/{name}"
-    if name and not set(HELM).isdisjoint(managers):
+    helm = [entry for entry in entries_of(after) if is_helm(entry)]
+    if name and not {*HELM, *(entry["manager"] for entry in helm)}.isdisjoint(managers):
         fails = f"each upgrade and rollback of {release} will fail until the end"
         if decision.source.policy.protect:
             return [fails]
-        if entry_of(after, "helm") is not None:  # it uses server-side apply, as Helm 4 does
+        if any(
+            entry.get("operation") == "Apply" and entry["manager"] != "helm-controller" for entry in helm
+        ):  # Helm 4; Flux forces
             return [f"{fails}, unless it has --force-conflicts"]
     tools = [*_syncing(after, [entry.get("manager", "") for entry in entries_of(after)]), *([release] if name else [])]
     is_locked = any(hold.manager.startswith(PERMIT_MANAGER) and locks(hold, decision.key) for hold in summarize(after).holdings)

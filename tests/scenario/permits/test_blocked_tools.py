@@ -39,6 +39,7 @@ def test_a_protected_exception_on_a_value_from_git_fails_and_the_remedies_work(p
     ("manager", "hard", "protect", "blocks"),
     [
         pytest.param("helm", {"pods": "50"}, True, "each upgrade and rollback of Helm release shop/app will fail", id="replaced"),
+        pytest.param("terraform-provider-helm", {"pods": "50"}, True, "each upgrade and rollback of Helm", id="Terraform"),
         pytest.param("helm", {"secrets": "5"}, True, "Helm release shop/app will fail if it changes the object", id="added"),
         pytest.param(
             "helm",
@@ -52,7 +53,7 @@ def test_a_protected_exception_on_a_value_from_git_fails_and_the_remedies_work(p
     ],
 )
 def test_the_preview_names_the_tool_that_will_fail(permits, manager, hard, protect, blocks):
-    chart = annotated(quota(permits.home, pods="10"), RELEASE if manager == "helm" else {})
+    chart = annotated(quota(permits.home, pods="10"), RELEASE if manager.endswith("helm") else {})
     permits.stage.api.apply(chart, manager=manager).expect(201)
     permits.stage.manager(permits=True)
     (row,) = permits.asked(offer(permits, quota(**hard), protect=protect))["status"]["preview"]
