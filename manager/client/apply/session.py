@@ -1,6 +1,6 @@
 """The cluster as the user of a command sees it."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from apis.kind import Parent
@@ -9,11 +9,12 @@ from apis.reasons import Reason
 from apis.record import Record
 from apis.values import value_class
 from manager.client.apply.readers import UserView
+from manager.client.inspect.chart_instances import chart_instances, is_affected
 from manager.client.inspect.claims import with_claims
 from manager.client.inspect.effects import only_effects
 from manager.client.inspect.order_risks import with_order_risks
 from manager.client.inspect.plan import plan
-from manager.client.inspect.plan_report import Omission, OrderRisk, PlanReport
+from manager.client.inspect.plan_report import Omission, OrderRisk, PlanReport, is_settled
 from manager.client.inspect.planner import Planner
 from manager.client.inspect.restarts import with_restarts
 from manager.controller.cache import Cache
@@ -65,12 +66,25 @@ class Forecast:
     risks: Sequence[tuple[Parent, OrderRisk]]  # they are not in `reports`, because the command avoids them
 
 
+async def _plan_affected(planner: Planner, own: Collection[Key], before: Planner) -> Sequence[PlanReport]:
+    """The plans of all parents, except for the instances of charts that the change does not affect."""
+    left_out = {key: inputs for key, inputs in (await chart_instances(planner)).items() if key not in own}
+    changed = {*own, *(planner.given.keys if planner.given else ())}
+    while True:
+        left_out = {key: inputs for key, inputs in left_out.items() if not is_affected(inputs, changed)}
+        planned = await plan(planner, without=left_out)
+        for report in await only_effects(planned, own, before) if left_out else ():
+            changed.update(target.decision.key for target in report.targets if not is_settled(target))
+        if not any(is_affected(inputs, changed) for inputs in left_out.values()):
+            return planned
+
+
 async def forecast(planner: Planner, parents: Sequence[Parent], before: Planner) -> Forecast:
     """Plan all parents, because one can copy or inherit the targets of another. `before` reads the unchanged cluster."""
     omissions: list[Omission] = []
     keys = {parent.ref.key for parent in parents}
     planner = replace(planner, omit=omissions.append)
-    planned = await with_order_risks(planner, await plan(planner))
+    planned = await with_order_risks(planner, await _plan_affected(planner, keys, replace(before, omit=omissions.append)))
     risks = [(report.parent, risk) for report in planned for risk in report.risks]
     effects = await only_effects([replace(each, risks=()) for each in planned], keys, replace(before, omit=omissions.append))
     reports, unknown = [], []

@@ -1,10 +1,11 @@
 """Runs the controller's planner read-only: on a cluster, on files, or on a cluster with files laid over it."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
 
 from apis.kind import Parent
+from apis.meta import Key
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.client.inspect.aftermath import Aftermath
@@ -26,16 +27,17 @@ MAX_ROUNDS = 10
 UNSETTLED = "the plan may be incomplete, because other parents keep changing its sources or targets"
 
 
-async def plan(planner: Planner, names: Sequence[str] = ()) -> tuple[PlanReport, ...]:
+async def plan(planner: Planner, names: Sequence[str] = (), *, without: Collection[Key] = ()) -> tuple[PlanReport, ...]:
     """Plan all parents, or those in `names` (`KIND/NAME`, `KIND/NAMESPACE/NAME`), sorted by kind, namespace and name.
 
-    A parent is planned again if a later one changes its sources or targets.
+    A parent is planned again if a later one changes its sources or targets. The parents in `without` are not planned.
     Raises a Problem if parents, tenants or namespaces cannot be read, and Invalid for a name that matches no parent.
     """
     planner.progress("reading parents, tenants and namespaces")
     cache = await gather(planner.reader, planner.settings, planner.omit)
     with planner.listed.kept() if planner.listed else nullcontext():
-        reports = await plan_parents(planner, cache, select_parents(cache.parents.values(), names or planner.default_names))
+        parents = (parent for parent in cache.parents.values() if parent.ref.key not in without)
+        reports = await plan_parents(planner, cache, select_parents(parents, names or planner.default_names))
         return tuple(without_secrets(reports, await _stored_authors(planner, cache, reports)))
 
 
