@@ -18,7 +18,7 @@ Messages name the object, the field and the fix. They never include the content 
 """
 
 from collections.abc import Mapping
-from typing import Self
+from typing import NamedTuple, Self
 
 from apis.reasons import Reason
 
@@ -97,11 +97,21 @@ class QuotaExceeded(Forbidden):
         self.amounts = amounts
 
 
+class FailedCall(NamedTuple):
+    """A webhook that the API server could not call. `text` is the first message, which a caller may have extended."""
+
+    webhook: str
+    text: str
+    has_no_endpoints: bool
+
+
 class Unavailable(Problem):
     """A transient failure: a timeout, a dropped connection, 429 or 5xx.
 
     `retry_after` is the delay in seconds that the server requested. `maybe_done`: the unanswered request may have succeeded.
     """
+
+    failed_call: FailedCall | None = None
 
     def __init__(
         self,

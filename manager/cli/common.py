@@ -6,6 +6,7 @@ rich and YAML only inside functions.
 
 from __future__ import annotations
 
+import math
 import os
 import sys
 from collections.abc import Callable, Coroutine, Iterable, Iterator
@@ -19,7 +20,8 @@ import click
 
 from apis.problems import Problem
 from manager.cli.help_sections import ControllerOption, Sectioned
-from manager.cli.kubectl_syntax import in_click_syntax
+from manager.cli.kubectl_syntax import command_first, in_click_syntax
+from manager.cli.outage import error_lines
 from manager.common.frontends import MANAGER as MANAGER
 from manager.common.frontends import plain as plain
 from policy.defaults import MAX_TENANT_TARGETS
@@ -125,6 +127,7 @@ yes_option = click.option("--yes", is_flag=True, help="Do not ask for confirmati
 
 
 _AS_USER, _AS_GROUPS = f"{__name__}.user", f"{__name__}.groups"
+_REQUEST_TIMEOUT = f"{__name__}.request_timeout"
 
 
 def _keep_user(context: click.Context, _param: click.Parameter, user: str | None) -> None:
@@ -144,6 +147,23 @@ def impersonation() -> tuple[str | None, tuple[str, ...]]:
     return meta.get(_AS_USER), meta.get(_AS_GROUPS, ())
 
 
+def _keep_request_timeout(context: click.Context, _param: click.Parameter, seconds: float | None) -> None:
+    context.meta[_REQUEST_TIMEOUT] = math.inf if seconds == 0 else seconds
+
+
+def connection_options(command: Callable[P, T]) -> Callable[P, T]:
+    """The options of `cluster_options` without impersonation."""
+    request_timeout = click.option(
+        "--request-timeout",
+        type=Duration(min=0),
+        metavar="DURATION",
+        expose_value=False,
+        callback=_keep_request_timeout,
+        help="How long to wait for one request to the API server, such as 5s. 0 means no limit. Default: 40s.",
+    )
+    return kubeconfig_option(context_option(request_timeout(command)))
+
+
 def cluster_options(command: Callable[P, T]) -> Callable[P, T]:
     """Add the options of a command that reaches a cluster. It gets `kubeconfig` and `context`; `connect` applies the rest."""
     user = click.option(
@@ -157,7 +177,7 @@ def cluster_options(command: Callable[P, T]) -> Callable[P, T]:
         callback=_keep_groups,
         help="With --as: impersonate this group. Can be repeated.",
     )
-    return user(groups(kubeconfig_option(context_option(command))))
+    return user(groups(connection_options(command)))
 
 
 def file_options(more_help: str = "") -> Callable[[Callable[..., None]], Callable[..., None]]:
@@ -274,6 +294,10 @@ class Strict(Sectioned):
 class Group(click.Group):
     """A group whose commands accept kubectl's forms of flags. It lists them with whole summaries, which click would cut off."""
 
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Parse the arguments, among which kubectl's global flags may precede the command."""
+        return super().parse_args(ctx, args if ctx.resilient_parsing else command_first(self, args))
+
     def find_command(self, ctx: click.Context, args: list[str]) -> tuple[str | None, click.Command | None, list[str]]:
         """The name of the command, the command, and its arguments."""
         return super().resolve_command(ctx, args)
@@ -320,7 +344,7 @@ def failing_plainly(command: Callable[P, int]) -> Callable[P, None]:
         except Problem as problem:
             if debug:
                 raise
-            for line in (problem, *getattr(problem, "__notes__", ())):
+            for line in (*error_lines(problem), *getattr(problem, "__notes__", ())):
                 say(f"copyhold: {line}")
             code = 1
         except (click.ClickException, click.Abort, click.exceptions.Exit, BrokenPipeError):
@@ -419,6 +443,8 @@ async def load_endpoint(
     if user is None:
         user, groups = impersonation()
     endpoint = await load(kubeconfig, context, allow_as=allow_as, warn=say_warning)
+    if running := click.get_current_context(silent=True):
+        endpoint = replace(endpoint, request_timeout=running.meta.get(_REQUEST_TIMEOUT))
     if user is None:
         return endpoint
     own = endpoint.credentials.credentials if isinstance(endpoint.credentials, As) else endpoint.credentials
@@ -446,7 +472,8 @@ async def connect(
     from manager.transport.endpoint import As
 
     endpoint = await load_endpoint(kubeconfig, context, user=user, groups=groups, allow_as=allow_as)
-    options: dict[str, Any] = {"heard": heard, "patience": PATIENCE, "warn": warn or say_warning}
+    patience = min(PATIENCE, endpoint.request_timeout or PATIENCE)  # as in kubectl, the limit includes the retries
+    options: dict[str, Any] = {"heard": heard, "patience": patience, "warn": warn or say_warning}
     async with AsyncExitStack() as stack:
         client = Client(endpoint)
         stack.push_async_callback(client.close, 1.0)

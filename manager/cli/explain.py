@@ -88,7 +88,7 @@ async def _warn_of_outage(planner: Planner) -> None:
 
     controller = await read_health(planner.reader, planner.now)
     if controller.health is Health.DOWN and controller.version:  # otherwise a note says that its settings are unknown
-        command = f"kubectl get pods -n {controller.namespace}"
+        command = controller.command
         say(f"copyhold: warning: the controller is down, so nothing is applied and each state may be outdated: see `{command}`")
 
 

@@ -1,4 +1,4 @@
-"""Translates the forms of flags that kubectl accepts and click does not, such as `-n=shop` and `--dry-run=server`."""
+"""Translates the forms that kubectl accepts and click does not, such as `-n=shop`, `--dry-run=server` and `gtr NAME`."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import islice
@@ -8,6 +8,32 @@ import click
 _BOOLEANS = dict.fromkeys(("true", "True", "TRUE", "t", "T", "1"), True)
 _BOOLEANS |= dict.fromkeys(("false", "False", "FALSE", "f", "F", "0"), False)
 _DRY_RUNS = {"server": True, "client": True, "none": False}
+_GLOBAL_FLAGS = ("-n", "--namespace", "--context", "--kubeconfig", "--as", "--as-group", "--request-timeout")
+
+
+def command_first(group: click.Group, args: Sequence[str]) -> list[str]:
+    """The arguments of a group, with kubectl's global flags moved behind the name of the command."""
+    own: list[str] = []
+    moved: list[str] = []
+    remaining = iter(args)
+    for word in remaining:
+        if not word.startswith("-"):
+            if "--as" in moved[::2] and not _impersonates(group.commands.get(word)):
+                raise click.BadOptionUsage("--as", f"`{word}` cannot impersonate a user: remove --as before the command")
+            return [*own, word, *moved, *remaining]
+        name, equals, value = word.partition("=")
+        if word.startswith("-n") and name != "-n":
+            name, equals, value = "-n", "=", word[2:]
+        if name in _GLOBAL_FLAGS:  # after some commands, --namespace is that of the controller
+            moved += ["-n" if name == "--namespace" else name, value if equals else next(remaining, "")]
+        else:
+            own.append(word)
+    return own if moved and own else list(args)
+
+
+def _impersonates(command: click.Command | None) -> bool:
+    """In `copy`, --as has another meaning. A group passes the flag on, and click reports an unknown command."""
+    return command is None or isinstance(command, click.Group) or any("--as-group" in each.opts for each in command.params)
 
 
 def in_click_syntax(command: click.Command, args: Sequence[str]) -> list[str]:
@@ -36,7 +62,19 @@ def in_click_syntax(command: click.Command, args: Sequence[str]) -> list[str]:
                 opposite = option.secondary_opts if name in option.opts else option.opts
                 groups = [group for group in groups if options.get(group[0]) is not option]
                 groups += [[each] for each in opposite[:1]]
-    return [word for group in groups for word in group]
+    return [word for group in _with_joined_names(command, groups) for word in group]
+
+
+def _with_joined_names(command: click.Command, groups: list[list[str]]) -> list[list[str]]:
+    """Turn `KIND NAME` into `KIND/NAME`, if the command's usage has that form."""
+    argument = next((param for param in command.params if isinstance(param, click.Argument)), None)
+    positions = [at for at, group in enumerate(groups) if not group[0].startswith("-")]
+    if argument is None or "KIND" not in (argument.metavar or "") or len(positions) < 2:
+        return groups
+    first, *names = positions if argument.nargs == -1 else positions[:2]
+    if any("/" in groups[at][0] for at in (first, *names)):
+        return groups
+    return [[f"{groups[first][0]}/{group[0]}"] if at in names else group for at, group in enumerate(groups) if at != first]
 
 
 def _split(word: str, options: Mapping[str, click.Option]) -> list[tuple[str, str | None]]:

@@ -1,8 +1,26 @@
 """The command group `copyhold rollout`."""
 
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from typing import TYPE_CHECKING
+
 import click
 
 from manager.cli.common import Group, cluster_options, connect, failing_plainly, in_loop, timeout_option
+from manager.cli.outage import server_time, warn_of_outage
+
+if TYPE_CHECKING:
+    from manager.kube.client import ApiCluster
+
+
+@asynccontextmanager
+async def _connected(kubeconfig: str | None, context: str | None) -> AsyncIterator[ApiCluster]:
+    now = server_time()
+    async with connect(kubeconfig, context, allow_as=True, heard=now.heard) as cluster:
+        await warn_of_outage(cluster, now)
+        yield cluster
 
 
 @click.group(cls=Group)
@@ -50,7 +68,7 @@ def status(name: str, namespace: str, timeout: float | None, kubeconfig: str | N
     from manager.cli.rollout_status import find_parent, follow_rollout
 
     async def work() -> int:
-        async with connect(kubeconfig, context, allow_as=True) as cluster:
+        async with _connected(kubeconfig, context) as cluster:
             return await follow_rollout(cluster, await find_parent(cluster, name, namespace), timeout or None)
 
     return in_loop(work())
@@ -83,7 +101,7 @@ def history(name: str, namespace: str, output: str, kubeconfig: str | None, cont
     from manager.cli.rollout_status import find_parent
 
     async def work() -> int:
-        async with connect(kubeconfig, context, allow_as=True) as cluster:
+        async with _connected(kubeconfig, context) as cluster:
             print_history(await find_parent(cluster, name, namespace), output)
         return 0
 
@@ -124,7 +142,7 @@ def promote(
     from policy.rollout import steering
 
     async def work() -> int:
-        async with connect(kubeconfig, context, allow_as=True) as cluster:
+        async with _connected(kubeconfig, context) as cluster:
             parent = await caught_up(cluster, await find_parent(cluster, name, namespace), timeout)
             return await perform(cluster, parent, steering.promote(parent, full=full, change=change), timeout)
 
@@ -159,7 +177,7 @@ def pause(name: str, namespace: str, timeout: float, kubeconfig: str | None, con
     from policy.rollout import steering
 
     async def work() -> int:
-        async with connect(kubeconfig, context, allow_as=True) as cluster:
+        async with _connected(kubeconfig, context) as cluster:
             parent = await find_parent(cluster, name, namespace)
             return await perform(cluster, parent, steering.pause(parent), timeout)
 
@@ -197,7 +215,7 @@ def resume(
     from policy.rollout import steering
 
     async def work() -> int:
-        async with connect(kubeconfig, context, allow_as=True) as cluster:
+        async with _connected(kubeconfig, context) as cluster:
             parent = await caught_up(cluster, await find_parent(cluster, name, namespace), timeout)
             return await perform(cluster, parent, steering.resume(parent, change=change), timeout)
 

@@ -15,6 +15,7 @@ from apis.problems import Gone, Unavailable
 from apis.reasons import Reason
 from manager.cli.common import plain
 from manager.cli.watching import first_version
+from manager.client.overview.controller_health import check_can_start
 from manager.kube.client import ApiCluster
 from policy.kube.conditions import ready_of
 from policy.rollout.messages import stage_name, user_step
@@ -118,6 +119,8 @@ async def follow_rollout(cluster: ApiCluster, parent: Parent, seconds: float | N
         step = _step(latest)
         return code is not None
 
+    if outcome(parent)[0] is None:
+        await check_can_start(cluster)
     resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
     try:
         with live or nullcontext():

@@ -12,6 +12,7 @@ from apis.problems import Gone, Unavailable
 from manager.cli.common import MANAGER, plain
 from manager.cli.watching import first_version
 from manager.client.overview.annotating import annotate
+from manager.client.overview.controller_health import check_can_start
 from manager.kube.client import ApiCluster
 from policy.rollout.progress import Progress
 from policy.rollout.steering import Action, command, is_current, promotion_result
@@ -57,6 +58,7 @@ async def _wait_until(
         return done(versions[1])
 
     if not done(parent):
+        await check_can_start(cluster)
         resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
         with suppress(TimeoutError):  # the caller checks the latest version
             async with asyncio.timeout(seconds):

@@ -35,6 +35,7 @@ from apis.problems import (
     Blocked,
     Conflict,
     Expired,
+    FailedCall,
     Forbidden,
     Gone,
     ImpersonationDenied,
@@ -370,7 +371,12 @@ def _expired(answer: _Answer) -> Problem:
 def _unavailable(answer: _Answer) -> Problem:
     # A failed webhook call happens before the object is stored. After any other 5xx, the write may have been executed.
     untouched = answer.code < 500 or "failed calling webhook" in answer.text
-    return Unavailable(answer.message, retry_after=answer.retry_after, maybe_done=answer.request.write and not untouched)
+    found = Unavailable(answer.message, retry_after=answer.retry_after, maybe_done=answer.request.write and not untouched)
+    if failed := _FAILED_CALL.match(answer.text):
+        found.failed_call = FailedCall(
+            failed[1], answer.message, has_no_endpoints="no endpoints available for service" in answer.text
+        )
+    return found
 
 
 _BY_CODE: dict[int, Callable[[_Answer], Problem]] = {

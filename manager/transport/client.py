@@ -119,6 +119,7 @@ class Client:
         if is_reserved() and not self._closing and (other := self._reserved_client()) is not self:
             return await other.request(method, path, query=query, headers=headers, body=body, timeout=timeout, late=late)
         loop = asyncio.get_running_loop()
+        timeout = self.endpoint.request_timeout or timeout
         deadline = loop.time() + timeout
         write = method != "GET"
         label = f"{method} {path}"
@@ -172,7 +173,7 @@ class Client:
         """
         target = f"{self.endpoint.prefix}{path}?{query}" if query else f"{self.endpoint.prefix}{path}"
         _check(target, headers)
-        return Stream(self, path, target, headers, timeout, read_timeout, header_timeout)
+        return Stream(self, path, target, headers, self.endpoint.request_timeout or timeout, read_timeout, header_timeout)
 
     async def close(self, grace: float = 5.0) -> None:
         """Refuse the unsent requests, wait up to `grace` seconds for the others, and close every connection."""

@@ -139,6 +139,7 @@ class Endpoint:
     namespace: str = ""
     proxy: Proxy | None = None
     tls_renewal: TlsRenewal | None = None
+    request_timeout: float | None = None  # the user's limit in seconds, which replaces that of each request
 
     @property
     def generation(self) -> int:

@@ -29,7 +29,9 @@ from policy.rbac.generated import is_generated
 from policy.rbac.permissions import BINDINGS
 
 
-async def delete_parents(names: tuple[str, ...], paths: tuple[str, ...], options: Options, *, keeps: bool) -> int:
+async def delete_parents(
+    names: tuple[str, ...], paths: tuple[str, ...], options: Options, *, keeps: bool, ignores_missing: bool = False
+) -> int:
     """Delete the named parents or those of the files, and return the exit code. With `keeps`, their targets stay."""
     in_files = parents_in(read_files(paths, options)) if paths else []
     async with opened(options) as session:
@@ -38,7 +40,10 @@ async def delete_parents(names: tuple[str, ...], paths: tuple[str, ...], options
         with Progress() as progress:
             progress("planning")
             removal = await plan_removal(session, named, skip_rbac=options.skip_rbac, force=options.force, keeps=keeps)
-        _report_missing(named, removal)
+        if not ignores_missing:
+            _report_missing(named, removal)
+        elif not removal.parents and not removal.roles.own:
+            return 0
         show(forecast_lines(removal.forecast, verbose=options.verbose))
         deleted = [*(parent.ref.key for parent in removal.parents), *removal.accounts]
         show(object_lines([("delete", key) for key in deleted], "delete", len(removal.roles.own)))

@@ -4,11 +4,14 @@ from asyncio import CancelledError
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager, contextmanager
 
+import structlog
+
 from apis.kind import EVERY, Parent, kinds
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from manager.cli.apply.options import Options
 from manager.cli.common import connect, say
+from manager.cli.outage import server_time, warn_of_outage
 from manager.cli.plan_sources import PlanSources, looking, read_objects, with_custom_namespaces
 from manager.client.apply.session import Session
 from manager.client.inspect.rbac import takes
@@ -43,10 +46,26 @@ def namespace_of(options: Options) -> str:
 
 @asynccontextmanager
 async def opened(options: Options) -> AsyncIterator[Session]:
-    """A session for the kubeconfig's cluster."""
-    sources = _sources(options)
-    async with connect(options.kubeconfig, options.context) as cluster, looking(sources, lambda _text: None) as planner:
-        yield Session(cluster, planner)
+    """A session for the kubeconfig's cluster. It first warns if the controller is down."""
+    now = server_time()
+    async with connect(options.kubeconfig, options.context, heard=now.heard) as cluster:
+        await warn_of_outage(cluster, now)
+        with _without_log():
+            async with looking(_sources(options), lambda _text: None) as planner:
+                yield Session(cluster, planner)
+
+
+@contextmanager
+def _without_log() -> Iterator[None]:
+    """The planner is the controller's code, which logs. A program that has configured its log keeps it."""
+    if structlog.is_configured():
+        yield
+        return
+    structlog.configure(logger_factory=structlog.ReturnLoggerFactory())
+    try:
+        yield
+    finally:
+        structlog.reset_defaults()
 
 
 @contextmanager

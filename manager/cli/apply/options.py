@@ -7,10 +7,9 @@ import click
 
 from manager.cli.common import (
     cluster_options,
-    context_option,
+    connection_options,
     dry_run_option,
     file_options,
-    kubeconfig_option,
     timeout_option,
     yes_option,
 )
@@ -57,7 +56,7 @@ def shared_options(command: Callable[..., None]) -> Callable[..., None]:
 
 def copy_options(command: Callable[..., None]) -> Callable[..., None]:
     """Like `shared_options`, without impersonation: in `copy`, --as names the copies."""
-    return _namespace_option(change_options(kubeconfig_option(context_option(command))))
+    return _namespace_option(change_options(connection_options(command)))
 
 
 def split_commas(_context: click.Context, _param: click.Parameter, values: tuple[str, ...]) -> tuple[str, ...]:

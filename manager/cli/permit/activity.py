@@ -75,7 +75,7 @@ def activity(
 async def _fetch(access: Access, name: str) -> Manifest:
     from manager.client.permits import client
 
-    async with access.connect() as connection:
+    async with access.connect(needs_controller=False) as connection:
         return await client.fetch(connection, name)
 
 

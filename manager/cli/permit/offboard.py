@@ -10,6 +10,7 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
 from apis.problems import Gone, Problem
 from manager.cli.common import confirm, plain, say
+from manager.cli.outage import error_lines
 from manager.cli.permit import grants
 from manager.cli.permit.options import DONE, FAILED, USAGE, program, warn_once
 from manager.cli.permit.table import table
@@ -101,7 +102,7 @@ async def _end(connection: Session, permit: Manifest, message: str | None) -> st
                 warn_once(sessions)
     except Problem as problem:
         click.echo(f"{title}: {'no longer exists' if isinstance(problem, Gone) else 'failed'}")
-        return str(problem)
+        return ": ".join(error_lines(problem))
     return f"check it with `{_show_command(permit)}`"
 
 

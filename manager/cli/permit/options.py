@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import json
 import re
-import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
-from datetime import UTC, datetime
 from functools import wraps
 from inspect import getdoc
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec
@@ -17,6 +15,7 @@ import click
 from apis.problems import Gone
 from apis.values import value_class
 from manager.cli.common import NAMESPACE, cluster_options, connect, failing_plainly, impersonation, say, say_warning
+from manager.cli.outage import server_time, warn_of_outage
 from manager.client.permits.session import HOME, PROGRAM, Session
 from manager.common.frontends import report_retry
 from policy.kube.timestamps import format_time, parse_time
@@ -59,16 +58,16 @@ class Access:
     quiet: bool = False  # drops the warnings of the API server
 
     @asynccontextmanager
-    async def connect(self) -> AsyncIterator[Session]:
+    async def connect(self, *, needs_controller: bool = True) -> AsyncIterator[Session]:
         """Connect to the server for the duration of the block. Raises Invalid and Unavailable."""
-        from manager.kube.clock import ServerTime
-
-        now = ServerTime(lambda: datetime.now(UTC), time.monotonic)
+        now = server_time()
         warn = (lambda _: None) if self.quiet else warn_once
         server = connect(
             self.kubeconfig, self.context, user=self.user, groups=self.groups, heard=now.heard, allow_as=True, warn=warn
         )
         async with server as cluster:
+            if needs_controller:
+                await warn_of_outage(cluster, now)
             yield Session(cluster, self.namespace or cluster.client.endpoint.namespace or HOME, now, program(), report_retry)
 
 

@@ -34,7 +34,7 @@ async def read_sources(
     if keys:
         return replace(sources, keys={name: key for path in keys for name, key in export.keys_in(read(path), path).items()})
     try:
-        async with access.connect() as connection:
+        async with access.connect(needs_controller=False) as connection:
             return replace(sources, keys=await cluster_keys(connection.cluster, keys_namespace))
     except Problem as problem:
         gap = f"The public keys cannot be read ({problem}). To verify the audit trails, pass --keys."
@@ -53,7 +53,7 @@ async def read_permits(access: Access, exports: Mapping[str, Sequence[Manifest]]
 
 async def _from_cluster(access: Access, *, everywhere: bool) -> Sources:
     """A permit in any namespace can grant access to the selected one."""
-    async with access.connect() as connection:
+    async with access.connect(needs_controller=False) as connection:
         try:
             return Sources(await client.list_permits(connection, everywhere=True), connection.namespace)
         except Forbidden:

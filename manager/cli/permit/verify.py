@@ -59,7 +59,7 @@ def verify(access: Access, permit: str, keys: tuple[str, ...], known: str, keys_
         for file in keys:  # standard input can be read only once
             public |= exports.keys_in(archive.objects if archive and file == permit else exports.read(file), file)
         if not keys or archive is None:
-            async with access.connect() as connection:
+            async with access.connect(needs_controller=False) as connection:
                 if archive is None:
                     found = await client.fetch(connection, permit)
                 if not keys:
@@ -106,7 +106,7 @@ def export(access: Access, name: str | None, keys_namespace: str, everywhere: bo
         raise click.UsageError("-A and --since select several permits: remove NAME")
 
     async def work() -> int:
-        async with access.connect() as connection:
+        async with access.connect(needs_controller=False) as connection:
             if name is not None:
                 permits = [await client.fetch(connection, name)]
             else:

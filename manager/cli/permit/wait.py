@@ -13,6 +13,7 @@ from apis.meta import Manifest
 from manager.cli.common import plain
 from manager.cli.permit.describe import StyledLine, facts
 from manager.cli.permit.options import DONE, FAILED, OVER
+from manager.client.overview.controller_health import check_can_start
 from manager.client.permits.session import Session
 from manager.client.permits.terms import approvers
 from manager.client.permits.trail import describe_transition
@@ -28,6 +29,8 @@ REFRESH = 2.0
 
 async def wait_for_decision(connection: Session, permit: Manifest) -> int:
     """Show the permit's progress until it is decided, and return the exit code. Raises Gone and Forbidden."""
+    if not _is_decided(permit):
+        await check_can_start(connection.cluster)
     console = Console(highlight=False)
     if console.is_terminal:
         with Live(get_renderable=lambda: board(permit, connection.now()), console=console, refresh_per_second=REFRESH):

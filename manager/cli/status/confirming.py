@@ -13,10 +13,12 @@ from apis.reasons import Reason
 from apis.values import value_class
 from manager.cli.apply.question import ask
 from manager.cli.common import MANAGER, NEEDS_USER, connect, put, say
+from manager.cli.outage import server_time, warn_of_outage
 from manager.cli.rollout_status import find_parent, parent_named
 from manager.cli.watching import first_version
 from manager.client.install.left_data import LeftData, deletable, delete_left, find_left_data
 from manager.client.overview.confirming import confirm, read_confirmations
+from manager.client.overview.controller_health import check_can_start
 from manager.controller.cache import is_ready
 from manager.kube.client import ApiCluster
 from policy.overview.confirming import Confirmation, left_confirmation
@@ -39,11 +41,13 @@ class Request:
 
 async def run_confirm(request: Request, kubeconfig: str | None, context: str | None) -> int:
     """Confirm one list of removals, and return the exit code."""
-    async with connect(kubeconfig, context, allow_as=True) as cluster:
+    now = server_time()
+    async with connect(kubeconfig, context, allow_as=True, heard=now.heard) as cluster:
         try:
             parent = await find_parent(cluster, request.name, request.namespace)
         except (Gone, Forbidden) as problem:
             return await _confirm_left(cluster, request, problem)
+        await warn_of_outage(cluster, now)
         waiting = await read_confirmations(cluster, parent)
         chosen = next((each for each in waiting if request.digest in ("", each.digest)), None)
         if chosen is None:
@@ -131,6 +135,7 @@ async def _finish(cluster: ApiCluster, parent: Parent, digest: str, seconds: flo
     if parent.cordoned and not parent.deleting:
         say(f"copyhold: {parent} is cordoned: the targets are removed when you set spec.cordoned to false")
         return 0
+    await check_can_start(cluster)
     resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
     try:
         async with asyncio.timeout(seconds):

@@ -88,7 +88,7 @@ def _controller(controller: ControllerHealth) -> Iterator[Line]:
     yield from _wrapped(f"Controller: {health} ({controller.detail}), {version}", "bold red" if is_down else "", first="")
     if is_down:
         yield from _wrapped("Nothing is applied or revoked, and the findings may be outdated.", "")
-        yield from _command(f"kubectl get pods -n {controller.namespace}")
+        yield from _command(controller.command)
 
 
 def _finding(finding: Finding, now: datetime, *, whole: bool) -> Iterator[Line]:

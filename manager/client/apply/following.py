@@ -8,6 +8,7 @@ from apis.kind import Parent
 from apis.meta import Key
 from manager.client.apply.requesting import Requests
 from manager.client.apply.session import Session
+from manager.client.overview.controller_health import check_can_start
 from policy.agenda.requests import gets_answers
 from policy.apply.progress import Outcome, State, may_affect_others, outcome_of
 from policy.plan.writing.backoff import FORBIDDEN_CAP
@@ -122,6 +123,8 @@ class _Follower:
                 return
             if not states or self.is_late:
                 return
+            if delay == LONGEST_DELAY and self.outcomes == earlier:
+                await check_can_start(self._session.cluster)
             await asyncio.sleep(delay)
             delay = min(1.5 * delay, LONGEST_DELAY)
 

@@ -14,6 +14,7 @@ from manager.client.apply.session import Forecast, Session
 from manager.client.apply.writes import Write
 from manager.client.inspect.order_risks import cause, remedy
 from manager.client.inspect.plan_report import OrderRisk
+from manager.client.overview.controller_health import check_can_start
 from policy.agenda.requests import gets_answers
 from policy.apply.progress import State, outcome_of
 
@@ -68,6 +69,8 @@ async def _await_parent(session: Session, requests: Requests, parent: Parent, fo
             fault = f"{following} is not applied, because no controller has reported on {parent}"
             command = f"kubectl get pods -n {session.planner.accounts.manager_namespace}"
             raise Blocked(Reason.WAITING, f"{fault}: check it with `{command}`")
+        if delay == LONGEST_DELAY:
+            await check_can_start(session.cluster)
         await asyncio.sleep(delay)
         delay = min(1.5 * delay, LONGEST_DELAY)
 

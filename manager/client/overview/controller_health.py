@@ -1,18 +1,25 @@
-"""Reads the version of the controller, and whether it runs."""
+"""Reads the version of the controller, whether it runs, and why it does not start."""
 
-from datetime import datetime
+from dataclasses import replace
+from datetime import UTC, datetime
 from enum import StrEnum
 
 from apis.meta import Manifest
-from apis.problems import Forbidden, Gone, Invalid
+from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem
+from apis.reasons import Reason
 from apis.values import value_class
 from manager.election.group import ElectionGroup
 from manager.election.liveness import alive
-from manager.kube.interfaces import ClusterReader
-from manager.kube.published_settings import ALL_KINDS, controller_namespace, read_binding, read_entries
-from manager.kube.resources import LEASES
+from manager.kube.interfaces import ClusterReader, Resource
+from manager.kube.published_settings import ALL_KINDS, controller_namespace, installed_namespace, read_binding, read_entries
+from manager.kube.resources import DEPLOYMENTS, LEASES
 from policy.election.leases import SHARD_LEASES, SHARD_PREFIX
+from policy.findings.startup import Obstacle, obstacle_of
 from policy.plan.messages.failures import counted
+from policy.tenancy import labels_of
+
+_PODS = Resource("", "v1", "Pod", "pods", namespaced=True)
+_LABELS = "app.kubernetes.io/name=copyhold,app.kubernetes.io/component=manager"
 
 
 class Health(StrEnum):
@@ -32,10 +39,56 @@ class ControllerHealth:
     version: str = ""
     namespace: str = ""
     leaves_data: bool = False  # it has `--leave-unconfirmed-data`
+    obstacle: Obstacle | None = None
+    hides_pods: bool = False  # the user may not read them
+
+    @property
+    def command(self) -> str:
+        """The next command while the controller is down."""
+        return self.obstacle.command if self.obstacle else f"kubectl get pods -n {self.namespace}"
+
+    @property
+    def remedy(self) -> str:
+        """The next command, and who can run it."""
+        return f"{'ask an administrator to ' if self.hides_pods else ''}run `{self.command}`"
 
 
 async def read_health(reader: ClusterReader, now: datetime) -> ControllerHealth:
-    """The controller runs if each of its election groups has a current Lease for a shard. Raises Unavailable."""
+    """The state of the controller, with the cause of an outage if the user may read it. Raises Unavailable."""
+    found = await _read_published(reader, now)
+    if found.health is Health.RUNNING or not found.namespace:
+        return found
+    try:
+        obstacle = await _read_obstacle(reader, found.namespace)
+    except Forbidden:
+        return replace(found, hides_pods=True)
+    return replace(found, health=Health.DOWN, detail=obstacle.cause, obstacle=obstacle) if obstacle else found
+
+
+async def check_can_start(reader: ClusterReader) -> None:
+    """Raise Blocked if a wait for the controller is useless, because it is down until a user acts."""
+    try:
+        namespace = await installed_namespace(reader)
+        if not (namespace and await _read_obstacle(reader, namespace)):
+            return
+        found = await read_health(reader, datetime.now(UTC))
+    except Problem:  # without the evidence, the caller waits
+        return
+    if found.obstacle and found.obstacle.is_lasting:
+        fault = f"stopped waiting, because the controller cannot start ({found.detail})"
+        raise Blocked(Reason.WAITING, f"{fault}: what is written takes effect when it runs: {found.remedy}")
+
+
+async def _read_obstacle(reader: ClusterReader, namespace: str) -> Obstacle | None:
+    """Raises Forbidden."""
+    pods = await reader.list(_PODS, namespace, labels=_LABELS)
+    deployments = (await reader.list(DEPLOYMENTS, namespace)).items
+    wanted = dict(each.split("=") for each in _LABELS.split(",")).items()
+    return obstacle_of([each for each in deployments if wanted <= labels_of(each["spec"]["template"]).items()], pods.items)
+
+
+async def _read_published(reader: ClusterReader, now: datetime) -> ControllerHealth:
+    """The controller runs if each of its election groups has a current Lease for a shard."""
     namespace = ""
     try:
         namespace = controller_namespace(await read_binding(reader))

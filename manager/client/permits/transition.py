@@ -21,12 +21,27 @@ from policy.permits.reasons import TransitionReason
 TIMEOUT = 20.0
 """Seconds that the controller has to record a transition that was requested by annotation."""
 
+_NOT_ENDED = (
+    "the permit has not ended, and any access that it grants stays: run this command again when the controller runs; "
+    "until then, an administrator can run `copyhold release KIND/NAME -n NAMESPACE --force` on each of its targets, "
+    "and delete those that the permit has created"
+)
+
 
 async def request_transition(connection: Session, name: str, phase: Phase, **given: Mapping[str, Any]) -> Manifest:
     """Request a transition, and return the permit once it is recorded. Raises if it is not recorded.
 
     `given` has the parts of the status that a user may set.
     """
+    try:
+        return await _request(connection, name, phase, **given)
+    except Unavailable as problem:
+        if phase == Phase.EXPIRED and problem.failed_call:
+            problem.add_note(_NOT_ENDED)
+        raise
+
+
+async def _request(connection: Session, name: str, phase: Phase, **given: Mapping[str, Any]) -> Manifest:
     try:
         return await client.ask(connection, name, phase, **given)
     except Forbidden as forbidden:

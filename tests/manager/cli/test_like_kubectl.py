@@ -1,11 +1,14 @@
 """All commands accept kubectl's forms of the flags that they have."""
 
+import json
+import socket
+
 import click
 import pytest
 from click.testing import CliRunner
 
 from manager.cli.commands import main
-from manager.cli.kubectl_syntax import in_click_syntax
+from manager.cli.kubectl_syntax import command_first, in_click_syntax
 from manager.cli.reference import contexts
 
 COMMANDS = {each.command_path: each.command for each in contexts() if not isinstance(each.command, click.Group)}
@@ -91,3 +94,51 @@ def test_an_empty_input_is_an_error(command):
 def test_a_helm_hook_gets_a_warning():
     hook = "{apiVersion: v1, kind: Pod, metadata: {name: check, namespace: a, annotations: {helm.sh/hook: test}}}"
     assert "Pod a/check is a Helm hook (test)" in CliRunner().invoke(main, ["plan", "-f=-"], input=hook).stderr
+
+
+def final_words(line):
+    """The arguments that the last command of a line gets."""
+    command, rest = main, line.split()
+    while isinstance(command, click.Group):
+        _, command, rest = command.resolve_command(click.Context(command), command_first(command, rest))
+    return " ".join(rest)
+
+
+@pytest.mark.parametrize(
+    ("line", "words"),
+    [
+        ("delete gtr a b --yes", "gtr/a gtr/b --yes"),
+        ("delete gtr/a gtr/b", "gtr/a gtr/b"),
+        ("copy secret -n shop tls --to a", "-n shop secret/tls --to a"),
+        ("copy secret --from-selector a=b", "secret --from-selector a=b"),
+        ("explain cm a .data.key", "cm/a .data.key"),
+        ("explain cm/a .data.key", "cm/a .data.key"),
+        ("rollout status gtr a", "gtr/a"),
+        ("rollout status a", "a"),
+        ("release cm a", "cm a"),
+        ("-n shop --context=prod confirm tr a", "-n shop --context prod tr/a"),
+        ("-nshop permit --as alice list", "-n shop --as alice"),
+        ("--namespace shop plan", "-n shop"),
+    ],
+)
+def test_a_line_may_have_the_order_and_the_names_of_kubectl(line, words):
+    assert final_words(line) == words
+
+
+def test_as_before_copy_does_not_name_the_copies():
+    result = CliRunner().invoke(main, ["--as", "alice", "copy", "secret/a", "--to-all"])
+    assert (result.exit_code, "`copy` cannot impersonate a user" in result.output) == (1, True)
+
+
+@pytest.mark.parametrize("path", sorted(COMMANDS.keys() - {"copyhold run", "copyhold test"}))
+def test_each_client_of_a_cluster_has_a_request_timeout(path):
+    assert ("--context" in options_of(path)) == ("--request-timeout" in options_of(path))
+
+
+def test_the_request_timeout_ends_a_request_without_an_answer(tmp_path):
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        cluster = {"name": "a", "cluster": {"server": f"http://127.0.0.1:{silent.getsockname()[1]}"}}
+        config = {"clusters": [cluster], "contexts": [{"name": "a", "context": {"cluster": "a"}}], "current-context": "a"}
+        (tmp_path / "config").write_text(json.dumps(config))
+        result = CliRunner().invoke(main, ["--request-timeout=50ms", "--kubeconfig", str(tmp_path / "config"), "status"])
+    assert (result.exit_code, "no answer in time" in result.output) == (1, True), result.output

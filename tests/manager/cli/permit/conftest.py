@@ -15,7 +15,7 @@ def opened(monkeypatch: pytest.MonkeyPatch) -> Open:
 
     def open_(*objects: Manifest, **settings: Any) -> FakeCluster:
         bureau = FakeCluster(list(objects), **settings)
-        monkeypatch.setattr(Access, "connect", lambda access: bureau.connect(access))
+        monkeypatch.setattr(Access, "connect", lambda access, **_options: bureau.connect(access))
         return bureau
 
     return open_
