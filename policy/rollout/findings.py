@@ -374,6 +374,5 @@ def _policy(policy: Policy) -> str:
 
 def _stated_fields(policy: Policy) -> dict[str, object]:
     """The fields that a rollout distributes. The status stores digests of them, so a further field would restart it."""
-    return {
-        field.name: getattr(policy, field.name) for field in fields(policy) if field.name not in ("until", "confirm_deletion")
-    }
+    at_once = ("until", "confirm_deletion", "restart")
+    return {field.name: getattr(policy, field.name) for field in fields(policy) if field.name not in at_once}

@@ -33,6 +33,7 @@ UNSTORED_POLICY = {
     "recreate": True,
     "wait": True,
     "ready_expr": "false",
+    "restart": True,
 }
 CHANGE = {
     "number": 2,
@@ -53,6 +54,7 @@ STORED = {
     **dict.fromkeys(("last_apply", "gone"), TIME),
     "scope": "Tenant",
     "exclusive": "digests",
+    "restart": "digest:due:7",
     "ref": Ref("apps", "v2", "Deployment", "solar", "web"),
     "reason": Reason.FOREIGN,
     "policy": Policy(**STORED_POLICY),

@@ -6,6 +6,8 @@ _REMEDIES = {
     ", or use --(reason|message)": "",
     "approve it with --duration": "approve it for the duration",
     "(end|withdraw) it with `copyhold permit expire [^`]+`": r"to \1 it, open it from the list of permits",
+    "first run `copyhold permit expire [^`]+`": "first end that permit from the list of permits",
+    "extend without --reason": "extend it with the same reason",
     "run `copyhold permit retry`": "retry the permit",
     "run `copyhold permit request`": "open Request access",
     "check with `copyhold permit show [^`]+`": "reload this page",

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.api import eventually, ref
-from tests.support.restarts import install_restarter, restart_annotations, user_of
+from tests.support.rotation import install_restarter, restart_annotations, user_of
 from tests.support.stage import VERSION
 from tests.support.workloads import report
 

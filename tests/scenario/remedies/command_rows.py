@@ -13,7 +13,7 @@ from tests.scenario.remedies.scene import GLOBAL, LOCAL, Row, Scene, Step
 from tests.support.api import Manifest, ref
 from tests.support.helm_records import in_release, revision
 from tests.support.printed_rbac import Printed, apply_printed
-from tests.support.restarts import install_restarter
+from tests.support.rotation import install_restarter
 from tests.support.stage import RBAC, VERSION, config_map, group
 
 CLUSTER = "--context real"

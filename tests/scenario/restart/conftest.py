@@ -7,7 +7,7 @@ import pytest
 from tests.support import stage as stages
 from tests.support.embedded import beside
 from tests.support.process import place
-from tests.support.restarts import install_restarter
+from tests.support.rotation import install_restarter
 
 
 @pytest.fixture(scope="module")

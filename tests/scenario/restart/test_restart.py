@@ -4,8 +4,8 @@ import pytest
 
 from apis.meta import RESTART
 from tests.support.api import eventually, ref
-from tests.support.restarts import RESTARTER, Rotation, restart_annotations, user_of
 from tests.support.rollouts import CANARY, later
+from tests.support.rotation import RESTARTER, Rotation, restart_annotations, user_of
 from tests.support.stage import RBAC, config_map, group
 from tests.support.workloads import report, shows
 
