@@ -7,6 +7,7 @@ _REMEDIES = {
     "approve it with --duration": "approve it for the duration",
     "(end|withdraw) it with `copyhold permit expire [^`]+`": r"to \1 it, open it from the list of permits",
     "first run `copyhold permit expire [^`]+`": "first end that permit from the list of permits",
+    "run `copyhold release KIND/NAME [^`]+` on": "unlock",
     "extend without --reason": "extend it with the same reason",
     "run `copyhold permit retry`": "retry the permit",
     "run `copyhold permit request`": "open Request access",

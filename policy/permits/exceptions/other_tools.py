@@ -44,9 +44,8 @@ def blocked_tools(decision: Decision, after: Manifest, managers: Collection[str]
         fails = f"each upgrade and rollback of {release} will fail until the end"
         if decision.source.policy.protect:
             return [fails]
-        if any(
-            entry.get("operation") == "Apply" and entry["manager"] != "helm-controller" for entry in helm
-        ):  # Helm 4; Flux forces
+        # Helm 4 uses server-side apply. So does Flux, but with force.
+        if any(entry.get("operation") == "Apply" and entry["manager"] != "helm-controller" for entry in helm):
             return [f"{fails}, unless it has --force-conflicts"]
     tools = [*_syncing(after, [entry.get("manager", "") for entry in entries_of(after)]), *([release] if name else [])]
     is_locked = any(hold.manager.startswith(PERMIT_MANAGER) and locks(hold, decision.key) for hold in summarize(after).holdings)
