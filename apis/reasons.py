@@ -69,6 +69,7 @@ class Reason(StrEnum):
     DEPENDENCY_CYCLE = "DependencyCycle"
     NAMESPACE_CLAIMED = "NamespaceClaimed"
     WATCH_FORBIDDEN = "WatchForbidden"
+    SOURCE_POLLED = "SourcePolled"  # the part of WatchForbidden that delays changes, and not only repairs
     UNAVAILABLE = "Unavailable"
     STALE = "Stale"
     VERSION_GONE = "VersionGone"  # managedFields name an API version that is no longer served

@@ -57,6 +57,7 @@ class PublishedSettings(Model):
     permit_keep_for: str = ""
     leave_unconfirmed_data: bool = False
     impersonation: tuple[Annotated[str, Field(pattern=IMPERSONATION_ENTRY)], ...] = ()
+    watches_secrets: bool = True  # whether RBAC lets it watch all Secrets
 
 
 AFFECTED_KINDS: Mapping[str, Sequence[Kind]] = {

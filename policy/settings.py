@@ -39,6 +39,7 @@ class ControllerSettings:
     chart_addresses: tuple[Network, ...] = ()
     allow_chart_digest_mismatch: bool = False
     max_template_steps: int = TEMPLATE_STEPS
+    source_watcher: Identity | None = None  # only in a command: the controller's ServiceAccount, if it may not list Secrets
     explicit: frozenset[str] = field(default=frozenset(), compare=False)  # the flags that `with_flags` has set
 
     @property

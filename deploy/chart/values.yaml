@@ -143,6 +143,7 @@ maxTenantTargets: 50000
 # only at the next resync (ten minutes by default), and the parent reports WatchForbidden.
 watch:
   # The controller requests only the metadata of Secrets, but this permission also allows reading their content.
+  # If false, `copyhold copy`, `apply` and `rbac` let it watch only the Secrets that a parent names as sources.
   secrets: true
   # Additional kinds. For example: [{apiGroup: cert-manager.io, resources: [certificates]}]
   kinds: []

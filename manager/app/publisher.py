@@ -8,12 +8,13 @@ from datetime import UTC, datetime
 import structlog
 
 from apis.kind import parents
-from apis.problems import Gone, Problem, Stale
+from apis.problems import Forbidden, Gone, Problem, Stale
 from apis.values import value_class
 from manager.election.elector import Elector, NoElection
 from manager.election.group import PART_OF, ElectionGroup
 from manager.election.liveness import alive
 from manager.kube.interfaces import Cluster
+from manager.kube.permissions import is_allowed
 from manager.kube.published_settings import ALL_KINDS, BINDINGS, NAME, controller_namespace, read_binding
 from manager.kube.resources import CONFIG_MAPS, LEASES
 from manager.transport.agent import VERSION
@@ -72,7 +73,8 @@ class Publisher:
 
     async def _publish(self) -> None:
         key = self.group.word or ALL_KINDS
-        own = {key: self.settings.model_dump_json(by_alias=True, indent=2)}
+        settings = self.settings.model_copy(update={"watches_secrets": await self._may_watch_secrets()})
+        own = {key: settings.model_dump_json(by_alias=True, indent=2)}
         live = await self.cluster.get(CONFIG_MAPS, self.namespace, NAME)
         if live is None:
             await self._create(own)
@@ -81,6 +83,13 @@ class Publisher:
         data = await self._of_running_groups(others) | own
         if data != live.get("data"):
             await self.cluster.replace(CONFIG_MAPS, live | {"data": data})
+
+    async def _may_watch_secrets(self) -> bool:
+        """RBAC is asked, because an installation without the chart has no value that says it."""
+        try:
+            return await is_allowed(self.cluster, {"verb": "watch", "resource": "secrets"})
+        except Forbidden:  # a cluster may refuse access reviews; the commands then grant the controller nothing
+            return True
 
     async def _create(self, data: Mapping[str, str]) -> None:
         """The binding owns the ConfigMap, so that the garbage collector deletes it after an uninstall or a rollback."""

@@ -8,7 +8,7 @@ from pydantic.alias_generators import to_camel
 from apis.problems import Forbidden, Gone, Invalid
 from manager.cli.common import say
 from manager.kube.interfaces import ClusterReader
-from manager.kube.published_settings import NAME, controller_namespace, read_binding, read_settings
+from manager.kube.published_settings import NAME, controller_account, controller_namespace, read_binding, read_settings
 from manager.transport.agent import VERSION
 from policy.published_settings import PublishedSettings, combine
 from policy.settings import ControllerSettings
@@ -21,6 +21,8 @@ async def controller_settings(cluster: ClusterReader, settings: ControllerSettin
     if controllers:
         combined = combine(controllers)
         values |= combined.values
+        if not all(each.watches_secrets for each in controllers):
+            values["source_watcher"] = controller_account(await read_binding(cluster))
         for name, kind in combined.disputed.items():
             if name not in settings.explicit:
                 fault = f"ConfigMap {namespace}/{NAME}: the controllers differ in {to_camel(name)}"

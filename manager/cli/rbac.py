@@ -10,7 +10,7 @@ import click
 
 from apis.problems import Invalid
 from apis.reasons import Reason
-from manager.cli.common import connect, failing_plainly, in_loop, say
+from manager.cli.common import account, connect, failing_plainly, in_loop, say
 from manager.cli.help_sections import Sectioned
 from manager.cli.plan_sources import PlanSources, files_namespace_option, read_objects, source_options, with_custom_namespaces
 
@@ -34,6 +34,14 @@ _NO_INVENTORY = (
     help="How to grant permissions in the namespaces that a cluster-scoped parent names. cluster uses ClusterRoleBindings, "
     "which cover a namespace that is created later. namespace uses RoleBindings, which grant less. auto means cluster for a "
     "ServiceAccount in copyhold-accounts, and namespace for any other.",
+)
+@click.option(
+    "--grant-watch-to",
+    "source_watcher",
+    type=account,
+    metavar="NAMESPACE/NAME",
+    help="The ServiceAccount of a controller that may not list Secrets, such as copyhold-system/copyhold. It gets list and watch "
+    "on each Secret that a parent names as a source. With a cluster, the command finds that out itself.",
 )
 @click.argument("names", nargs=-1, metavar="[KIND/NAME ...]")
 @failing_plainly

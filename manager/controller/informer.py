@@ -19,6 +19,9 @@ log = structlog.get_logger("copyhold")
 DISTRUST_DELAY = 30.0
 """Seconds for which the watch of a kind of target may be down before reconciles read these targets from the API server."""
 
+RETRY_INTERVAL = 10.0
+"""The minimum seconds between two retries that a role causes. A tenant can edit its Roles at any rate."""
+
 
 @dataclass(slots=True)
 class Informer:
@@ -35,6 +38,13 @@ class Informer:
     distrust: asyncio.TimerHandle | None = None
     changed: float = -inf  # when it last delivered an object
     plural: str = ""
+    retried: float = -inf  # when `retry` last ended its delay
+
+    def retry(self, now: float) -> None:
+        """End the delay of a refused watch. Its back-off then starts again, and so covers the calls that are ignored."""
+        if now - self.retried >= RETRY_INTERVAL:
+            self.retried = now
+            self.again.set()
 
 
 @value_class

@@ -9,7 +9,7 @@
 | targets with the label copyhold.dev/managed, by kind | metadata | the unit of a target that differs from its record |
 | sources, by query | metadata | the units that read them |
 | a limited number of unmanaged objects | metadata | the unit that waits for the object |
-| roles and bindings | metadata | the check of the generated ones |
+| roles and bindings | metadata | the check of the generated ones; the refused watches of sources |
 | ServiceAccounts, once a permit template exists | metadata | the templates that use the ServiceAccount |
 | CRDs; Copyhold's admission policies | metadata | the parents that use or wait for a kind; the repair of the policies |
 """
@@ -47,6 +47,7 @@ from manager.reconcile.context import Wait
 from manager.reconcile.planning.index import TargetIndex
 from manager.reconcile.rendering.sources import Source
 from policy.kube.history import in_etcd
+from policy.rbac.generated import is_for_controller
 from policy.tenancy import CAPSULE_CRD, TenantSource, terminating, why_unknown
 
 log = structlog.get_logger("copyhold")
@@ -400,8 +401,16 @@ class Informers:
 
     def generated_roles(self, changed: Callable[[str, Event], None]) -> None:
         """Watch all roles and bindings, because no selector matches all generated ones. `changed` also receives the kind."""
+
+        def handle(kind: str, event: Event) -> None:
+            changed(kind, event)
+            metadata = event.object["metadata"]
+            if event.type != "DELETED" and is_for_controller(metadata["name"]):
+                for name in self._sources.refused_in(metadata.get("namespace", "")):
+                    self._streams[name].retry(monotonic())
+
         for kind, resource in RBAC_RESOURCES.items():
-            self._follow(("generated", kind), resource, partial(changed, kind), metadata=True)
+            self._follow(("generated", kind), resource, partial(handle, kind), metadata=True)
 
     # Unmanaged objects.
 

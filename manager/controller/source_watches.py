@@ -74,6 +74,10 @@ class SourceWatches:
         """The sources whose watch is refused, or that are beyond the limit."""
         return [source for source, query in self._choose(sources).items() if query is None or self._is_refused(query)]
 
+    def refused_in(self, namespace: str) -> list[Hashable]:
+        """The names of the refused watches in a namespace."""
+        return [("source", query) for query in self._watches if query.namespace == namespace and self._is_refused(query)]
+
     def _choose(self, sources: Iterable[Source]) -> dict[Source, Source | None]:
         """The query to watch for each source. If the shared watch is refused, a source gets its own watch, up to the limit."""
         chosen = {source: self._assigned.get(source) for source in sources}

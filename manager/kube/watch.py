@@ -273,7 +273,9 @@ class _Follower:
         if isinstance(problem, Gone):
             await self._after_kind_gone()
         if self.view.resource.version == failed_version:
-            await self.pauses.after(problem, self.failures)
+            is_woken = await self.pauses.after(problem, self.failures)
+            if is_woken and isinstance(problem, Forbidden):  # the authorizer may learn of a new role later than the caller
+                self.failures = 0
 
     async def _after_kind_gone(self) -> None:
         self.since = None
@@ -398,23 +400,24 @@ class _Pauses:
     optional: bool
     longest: float  # after a refusal
 
-    async def after(self, problem: Problem, failures: int) -> None:
+    async def after(self, problem: Problem, failures: int) -> bool:
+        """Wait, and return whether `again` has ended the delay."""
         spread = 1 + self.jitter() / 2
         match problem:
             case Gone() if self.optional:
-                await self._pause(NOT_INSTALLED * spread)
+                return await self._pause(NOT_INSTALLED * spread)
             case Forbidden() | Gone():
-                await self._pause(min(self.longest, 2.0 ** min(failures - 1, 16)) * spread)
+                return await self._pause(min(self.longest, 2.0 ** min(failures - 1, 16)) * spread)
             case Unavailable(retry_after=float(seconds)):
-                await self._pause(min(seconds, FORBIDDEN) * spread)
+                return await self._pause(min(seconds, FORBIDDEN) * spread)
             case _:
-                await self.back_off(failures)
+                return await self.back_off(failures)
 
-    async def back_off(self, failures: int) -> None:
+    async def back_off(self, failures: int) -> bool:
         whole = min(LAST, FIRST * 2.0 ** min(failures - 1, 16))
-        await self._pause(whole * (1 + self.jitter()) / 2)
+        return await self._pause(whole * (1 + self.jitter()) / 2)
 
-    async def _pause(self, seconds: float) -> None:
+    async def _pause(self, seconds: float) -> bool:
         """Wait that many seconds, or until `again` is set."""
         waits: list[asyncio.Future[Any]] = [asyncio.ensure_future(self.again.wait()), asyncio.ensure_future(self.sleep(seconds))]
         try:
@@ -422,4 +425,6 @@ class _Pauses:
         finally:
             for wait in waits:
                 wait.cancel()
+        is_woken = self.again.is_set()
         self.again.clear()
+        return is_woken

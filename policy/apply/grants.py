@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from apis.intent import Family
 from apis.kind import Parent
 from apis.meta import Key, Manifest, text_at
-from policy.rbac.generated import is_generated, role_name, split_name
+from policy.rbac.generated import is_for_controller, is_generated, role_name, split_name
 from policy.rbac.permissions import WATCH_LABEL, Permission, permissions_of
 from policy.rbac.root_binding import has_list, is_edited_away, listed_namespaces, listing, root_binding
 from policy.tenancy import labels_of
@@ -15,7 +15,7 @@ Grants = dict[Key, set[Permission]]
 """The permissions of each subject."""
 
 CONTROLLER = Key("", "Copyhold's", "", "controller")
-"""The subject of the aggregated watch roles."""
+"""The subject of the watch roles."""
 
 
 def belongs_to(key: Key, parent: Parent) -> bool:
@@ -54,7 +54,8 @@ def grants_of(objects: Objects) -> Grants:
         if WATCH_LABEL in labels_of(manifest):
             grants.setdefault(CONTROLLER, set()).update(permissions_of(manifest))
         for subject in manifest.get("subjects") or ():
-            holder = Key("", subject["kind"], subject.get("namespace", ""), subject["name"])
+            named = Key("", subject["kind"], subject.get("namespace", ""), subject["name"])
+            holder = CONTROLLER if is_for_controller(key.name) else named
             grants.setdefault(holder, set()).update(permissions_of(objects.get(role_of(key, manifest), {}), key.namespace))
     return grants
 

@@ -29,6 +29,7 @@ _WARNINGS = {
     Reason.PRUNE_BLOCKED: Urgency.WAITING,
     Reason.SOURCE_MISSING: Urgency.NOTE,
     Reason.SOURCE_PENDING: Urgency.NOTE,
+    Reason.SOURCE_POLLED: Urgency.NOTE,
     Reason.REPLACEMENT_PENDING: Urgency.NOTE,
     Reason.HANDOVER_PENDING: Urgency.NOTE,
     Reason.CONTENTS_PENDING: Urgency.NOTE,
@@ -100,6 +101,8 @@ def _warnings(parent: Parent, targets: ListedTargets, now: datetime) -> Iterator
 
 
 def _places(targets: ListedTargets, condition: str) -> Places:
+    if condition == Reason.SOURCE_POLLED:
+        return targets.everywhere()
     if condition == Reason.SOURCE_MISSING:  # a copy that was never made has no record
         return Places(targets.everywhere().names, complete=False)
     return targets.places([record for record in targets.records if _causes(record, condition)])

@@ -2,11 +2,13 @@
 
 import re
 from datetime import timedelta
+from typing import Any
 
 from apis.copyhold import globalresourcepermittemplate, resourcepermittemplate
 from apis.intent import Family
 from apis.kind import EVERY, Kind, Parent, parents
 from apis.meta import GENERATED, GROUP, Key, Manifest
+from policy.ssa.payload import digest_of
 from policy.tenancy import labels_of
 
 TEMPLATES = (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)
@@ -54,7 +56,10 @@ RETURN_DELAY = timedelta(seconds=5)
 GRANT = "grant-"
 PRUNE = "prune-"
 WATCH = "watch-"
-_WITH_DIGEST = re.compile(rf"(.*):((?:{GRANT}|{PRUNE}|{WATCH})[0-9a-f]+)")
+WATCH_SOURCES = f"{WATCH}sources"
+"""The suffix of the controller's Role for a namespaced parent. It has no digest, so that any apply narrows that Role."""
+
+_WITH_SUFFIX = re.compile(rf"(.*):((?:{GRANT}|{PRUNE}|{WATCH})[0-9a-f]+|{WATCH_SOURCES})")
 
 
 def role_name(subject: Parent) -> str:
@@ -84,9 +89,19 @@ def is_template(owner: Key) -> bool:
     return any(owner.kind == kind.kind for kind in TEMPLATES)
 
 
+def with_digest(name: str, prefix: str, content: list[Any]) -> str:
+    """The name of a role that changes with its content."""
+    return f"{name}:{prefix}{digest_of(content)}"
+
+
+def is_for_controller(name: str) -> bool:
+    """Whether a generated role or binding lets the controller watch, judging by its suffix."""
+    return split_name(name)[1].startswith(WATCH)
+
+
 def split_name(name: str) -> tuple[str, str]:
-    """The name of a generated object without its suffix of a digest, and that suffix or ""."""
-    found = _WITH_DIGEST.fullmatch(name)
+    """The name of a generated object without the suffix for its purpose, and that suffix or ""."""
+    found = _WITH_SUFFIX.fullmatch(name)
     if found is None or parent_of_role(found[1]) is None:  # the parent's own name can look like a suffix
         return name, ""
     return found[1], found[2]

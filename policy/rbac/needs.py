@@ -92,6 +92,7 @@ class Needs:
     gaps: list[str] = field(default_factory=list)  # those of the warnings that make the parent fail without other roles
     releasing: set[Permission] = field(default_factory=set)  # those that prune targets other than roles and bindings
     revoking: set[Permission] = field(default_factory=set)  # those that prune roles and bindings
+    reads: set[Permission] = field(default_factory=set)  # those that read sources, in their namespaces whatever the scope
 
 
 def targets_of(group: Group) -> Iterator[Manifest]:
@@ -220,7 +221,9 @@ class _Collector:
     def _add_source(self, query: Query, default: tuple[str, ...], units: tuple[str, ...]) -> None:
         kind = source_kind(query)
         namespaces = self._namespaces(kind, query.namespace, default, units)
-        self._use(kind, namespaces, self._values(query.name), ["get" if query.name else "list"])
+        names, verbs = self._values(query.name), ["get" if query.name else "list"]
+        self._use(kind, namespaces, names, verbs)
+        self.found.reads.update(_each(namespaces, kind[0], self.resources[kind].plural, names, verbs))
 
     def _add_target(self, target: _Target, units: tuple[str, ...]) -> None:
         names, unused = self._values(target.name), {"delete"} if target.policy.deletion is Deletion.ORPHAN else set()
@@ -363,13 +366,14 @@ class _Collector:
         permissions = self.found.permissions if self.outline.may_escalate else self._for_tenants()
         releasing = {each for each in self.found.releasing if each.is_among(permissions)}
         revoking = {each for each in self.found.revoking if each.is_among(permissions)}
+        reads = self.found.reads & permissions
         if self.outline.may_escalate and self.outline.scope is RoleScope.CLUSTER:
             permissions, releasing, revoking = map(_cluster_wide, (permissions, releasing, revoking))
         self._warn_of_secrets(permissions)
         if any(each.verb == "bind" and not each.name for each in permissions):
             self._warn("", "the output has the verb bind without resourceNames, which can grant any role: review it")
         used = self.found.resources & {(each.group, each.resource) for each in permissions}
-        return Needs(permissions, used, list(dict.fromkeys(self.found.warnings)), self.found.gaps, releasing, revoking)
+        return Needs(permissions, used, list(dict.fromkeys(self.found.warnings)), self.found.gaps, releasing, revoking, reads)
 
     def _warn_of_secrets(self, permissions: set[Permission]) -> None:
         places = {each.namespace for each in permissions if (each.group, each.resource, each.name) == ("", "secrets", "")}

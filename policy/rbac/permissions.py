@@ -100,16 +100,6 @@ def roles_and_bindings(name: str, account: Identity, permissions: Collection[Per
         yield binding(name, kind, account, namespace)
 
 
-def watch_role(name: str, resources: Iterable[tuple[str, str]]) -> Manifest | None:
-    """The ClusterRole that lets the controller watch these (group, plural), or None if it can already watch all of them."""
-    missing = {(group, plural) for group, plural in resources if plural not in WATCHED.get(group, "").split()}
-    if not missing:
-        return None
-    role = rbac_object("ClusterRole", name)
-    granted = rules(Permission("", *resource, "", verb) for resource in missing for verb in (*READ, "watch"))
-    return role | {"metadata": role["metadata"] | {"labels": {WATCH_LABEL: "true"}}, "rules": granted}
-
-
 def binding(name: str, role_kind: str, account: Identity, namespace: str = "") -> Manifest:
     """Binds the role of the same name to a ServiceAccount: in one namespace, or in the whole cluster."""
     return rbac_object("RoleBinding" if namespace else "ClusterRoleBinding", name, namespace) | {

@@ -9,22 +9,23 @@ It has the scope of its parent: the cluster, or the parent's namespace. A tenant
 """
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from typing import Any
 
 from apis.intent import Identity
 from apis.kind import Parent
 from apis.meta import GROUP, RBAC, Key, Manifest, Ref, text_at
-from policy.rbac.generated import GRANT, PRUNE, WATCH, parent_of_role, role_name, split_name
+from policy.rbac.generated import GRANT, PRUNE, WATCH, WATCH_SOURCES, parent_of_role, role_name, split_name, with_digest
 from policy.rbac.permissions import Permission, annotated, binding, by_namespace, rbac_object, rules
 from policy.rbac.prune_roles import PRUNE_ROLE, is_prune_role
-from policy.ssa.payload import digest_of
 from policy.tenancy import terminating
 
 ROLE_LIST = f"{GROUP}/roles"
 """The annotation of a root binding with the other objects of the output, as `NAMESPACE/SUFFIX` and separated by commas."""
 
 ROLE_NAMESPACES = f"{GROUP}/role-namespaces"
-"""The annotation of a root binding with the other namespaces of the output, separated by commas."""
+"""The annotation of a root binding with the other namespaces of the output, separated by commas.
+
+A namespace with a Role for the controller also has the entry `NAMESPACE/SUFFIX`.
+"""
 
 _UNKNOWN = "Unknown"  # replaces the list if the output may lack namespaces
 
@@ -32,10 +33,11 @@ Roles = Mapping[Key, Manifest]
 
 
 def cluster_roles(
-    name: str, account: Identity, permissions: Collection[Permission], watch: Manifest | None, *pruning: Collection[Permission]
+    name: str, account: Identity, permissions: Collection[Permission], watch: Iterable[Manifest], *pruning: Collection[Permission]
 ) -> list[Manifest]:
     """The root, and ClusterRoles with their bindings. Each set in `pruning` gets prune roles of its own.
 
+    `watch` has the objects for the controller, which the root lists too.
     A namespace admin can bind any role whose permissions they have. The name of a role therefore changes with its rules.
     """
     sets = [(GRANT, permissions), *((PRUNE, each) for each in pruning)]
@@ -43,26 +45,27 @@ def cluster_roles(
 
     objects = []
     for namespace, prefix, part in parts:
-        role = _with_digest(name, prefix, [account.user, part, bool(namespace)])
+        role = with_digest(name, prefix, [account.user, part, bool(namespace)])
         objects += [rbac_object("ClusterRole", role) | {"rules": part}, binding(role, "ClusterRole", account, namespace)]
-    if watch is not None:
-        objects.append(watch | {"metadata": watch["metadata"] | {"name": _with_digest(name, WATCH, watch["rules"])}})
+    objects += watch
     found = {Ref.of(each).key: each for each in objects}  # namespaces with the same rules share a role
     root = listing(binding(name, "ClusterRole", account), found)
     return [rbac_object("ClusterRole", name) | {"rules": []}, root, *found.values()]
 
 
-def _with_digest(name: str, prefix: str, content: list[Any]) -> str:
-    return f"{name}:{prefix}{digest_of(content)}"
+def with_root_binding(
+    objects: Iterable[Manifest], parent: Parent, account: Identity, watch: Iterable[Manifest] = (), *, complete: bool
+) -> list[Manifest]:
+    """The Roles of a namespaced parent with a root binding. Its role is empty if the parent needs no permission there.
 
-
-def with_root_binding(objects: Iterable[Manifest], parent: Parent, account: Identity, *, complete: bool) -> list[Manifest]:
-    """The Roles of a namespaced parent with a root binding. Its role is empty if the parent needs no permission there."""
+    The root also lists the objects in `watch`, which are not returned.
+    """
     name = role_name(parent)
     root = binding(name, "Role", account, parent.namespace)
     role = rbac_object("Role", name, parent.namespace) | {"rules": []}
     found = {Ref.of(each).key: each for each in (role, root, *objects)}
-    found[Ref.of(root).key] = listing(root, found) if complete else annotated(root, {ROLE_NAMESPACES: _UNKNOWN})
+    listed = [*found, *(Ref.of(each).key for each in watch)]
+    found[Ref.of(root).key] = listing(root, listed) if complete else annotated(root, {ROLE_NAMESPACES: _UNKNOWN})
     return list(found.values())
 
 
@@ -70,14 +73,20 @@ def listing(root: Manifest, keys: Iterable[Key]) -> Manifest:
     """A root binding that lists those of these objects that belong to it."""
     own = Ref.of(root)
     if own.namespace:
-        namespaces = {key.namespace for key in keys if key.name == own.name} - {"", own.namespace}
-        return annotated(root, {ROLE_NAMESPACES: ",".join(sorted(namespaces))})
+        names = (own.name, f"{own.name}:{WATCH_SOURCES}")
+        places = {_place(key) for key in keys if key.name in names} - {"", own.namespace}
+        return annotated(root, {ROLE_NAMESPACES: ",".join(sorted(places))})
     entries = {_entry(key) for key in keys if root_binding(key) == own.key} - {_entry(own.key)}
     return annotated(root, {ROLE_LIST: ",".join(sorted(entries))})
 
 
 def _entry(key: Key) -> str:
     return f"{key.namespace}/{split_name(key.name)[1]}"
+
+
+def _place(key: Key) -> str:
+    """The entry in `ROLE_NAMESPACES` that keeps an object."""
+    return _entry(key) if split_name(key.name)[1] == WATCH_SOURCES else key.namespace
 
 
 def has_list(manifest: Manifest) -> bool:
@@ -121,14 +130,14 @@ def is_replaced(key: Key, roles: Roles) -> bool:
     root = root_binding(key)
     if _exists(root, roles) and _lists_roles(roles[root]):
         return _entry(key) != _entry(root) and not _is_listed(_entry(key), roles[root], ROLE_LIST)
-    must_be_listed = key.namespace not in ("", root.namespace) and _exists(root, roles) and has_list(roles[root])
-    if must_be_listed and not _is_listed(key.namespace, roles[root], ROLE_NAMESPACES):
+    must_be_listed = _place(key) not in ("", root.namespace) and _exists(root, roles) and has_list(roles[root])
+    if must_be_listed and not _is_listed(_place(key), roles[root], ROLE_NAMESPACES):
         return True
     return is_prune_role(key) and named_prune_role(main_binding(key), roles) != key.name
 
 
 def is_stranded(key: Key, roles: Roles) -> bool:
-    """Whether a role with a digest has no root binding. `kubectl delete -f` leaves those of earlier outputs behind."""
+    """Whether a role with a suffix has no root binding. `kubectl delete -f` leaves those of earlier outputs behind."""
     return split_name(key.name)[1].startswith((GRANT, WATCH)) and not _exists(root_binding(key), roles)
 
 

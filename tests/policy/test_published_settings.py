@@ -32,7 +32,7 @@ def controller(**fields: Any) -> PublishedSettings:
 
 
 def test_every_setting_names_the_kinds_that_it_affects() -> None:
-    assert AFFECTED_KINDS.keys() == PublishedSettings.model_fields.keys() - {"version", "kinds", "leases"}
+    assert AFFECTED_KINDS.keys() == PublishedSettings.model_fields.keys() - {"version", "kinds", "leases", "watches_secrets"}
 
 
 def test_programs_addresses_and_unknown_kinds_are_ignored() -> None:

@@ -39,7 +39,7 @@ def test_a_role_is_replaced_if_its_root_binding_omits_it(name, namespace, roles,
 def output(*namespaces, account="sa"):
     granted = {Permission(namespace, "", "secrets", "db", verb) for namespace in namespaces for verb in WRITE}
     pruning = {each for each in granted if each.verb != "create"}
-    return {Ref.of(each).key: each for each in cluster_roles(GLOBAL, Identity("platform", account), granted, None, pruning)}
+    return {Ref.of(each).key: each for each in cluster_roles(GLOBAL, Identity("platform", account), granted, (), pruning)}
 
 
 def replaced(keys, roles):

@@ -21,6 +21,7 @@ from manager.cli.apply.output import warn
 from manager.cli.common import say
 from manager.client.apply.helm_releases import check_not_released
 from manager.client.apply.session import Forecast, Session
+from manager.client.apply.source_watch import polling_note
 from manager.client.apply.writes import retried
 from manager.client.inspect.plan_report import PlannedTarget
 from manager.common.pacing import gathered
@@ -159,7 +160,9 @@ async def copy_object(session: Session, request: CopyRequest, options: Options, 
     if code == 0 and not options.dry_run:
         if request.source_selector is not None:
             say("copyhold: note: if a source is deleted or loses its label, its copies are deleted")
-        say(f"The copies follow {request.sources}. To delete them, run `copyhold delete {argument(parent)}`")
+        polled = await polling_note(session, request.source, argument(parent), has_roles=not options.skip_rbac)
+        when = f" only at the resync, by default every ten minutes, because {polled}" if polled else ""
+        say(f"The copies follow {request.sources}{when}. To delete them, run `copyhold delete {argument(parent)}`")
     return code
 
 

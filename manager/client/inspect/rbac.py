@@ -26,8 +26,8 @@ from policy.account import Accounts, account, account_field, exposure, named_acc
 from policy.accounts_namespace import taken_refusal
 from policy.plan.bind_roles import bind_roles
 from policy.plan.messages.failures import some
-from policy.rbac.generated import ANNOTATIONS, KEEP_ANNOTATIONS, LABELS, TEMPLATES, is_generated, role_name
-from policy.rbac.needs import Outline, ResourceName, RoleScope, needs, read_kinds, source_kind, written_kinds
+from policy.rbac.generated import ANNOTATIONS, KEEP_ANNOTATIONS, LABELS, TEMPLATES, is_for_controller, is_generated, role_name
+from policy.rbac.needs import Needs, Outline, ResourceName, RoleScope, needs, read_kinds, source_kind, written_kinds
 from policy.rbac.outlines import of_parent, of_permit_template
 from policy.rbac.permissions import (
     BINDINGS,
@@ -36,11 +36,11 @@ from policy.rbac.permissions import (
     annotated,
     rbac_object,
     roles_and_bindings,
-    watch_role,
 )
 from policy.rbac.placeholders import UNKNOWN, is_fixed
 from policy.rbac.prune_roles import is_prune_role, with_prune_roles
 from policy.rbac.root_binding import cluster_roles, with_root_binding
+from policy.rbac.watch_roles import POLLED_SECRETS, has_polled_secrets, kind_roles, source_roles
 from policy.tenancy import terminating
 
 TENANT_CAN_USE = "a tenant can use these permissions: check that it may have them before you apply the output"
@@ -212,20 +212,19 @@ class _Builder:
 
     async def _add_roles(self, subject: Parent, name: str, outline: Outline, identity: Identity) -> None:
         found = needs(outline, await self._resources(subject, outline))
-        watch = watch_role(f"{name}:watch", found.resources)
+        for_kinds = list(kind_roles(name, found.resources, is_local=bool(subject.namespace)))
+        for_sources = self._source_roles(subject, name, found)
         revoking = set() if subject.kind in TEMPLATES else found.revoking  # the controller may revoke a permit's access itself
         if subject.namespace:
             objects = list(roles_and_bindings(name, identity, found.permissions))
             if subject.kind not in TEMPLATES:
                 is_complete = not outline.confined or subject.namespace in self.cache.tenancy.owner
-                objects = with_root_binding(objects, subject, identity, complete=is_complete)
-            objects = [*with_prune_roles(objects, identity, found.releasing | revoking), *([watch] if watch else [])]
+                objects = with_root_binding(objects, subject, identity, for_sources, complete=is_complete)
+            objects = [*with_prune_roles(objects, identity, found.releasing | revoking), *for_kinds, *for_sources]
         else:
             # A prune role that stays for data must not keep the verb bind, so roles and bindings have their own.
-            objects = cluster_roles(name, identity, found.permissions, watch, found.releasing, revoking)
-            self._warn_of_absent(
-                subject, {Ref.of(each).namespace for each in objects} - {"", identity.namespace}, outline, identity
-            )
+            objects = cluster_roles(name, identity, found.permissions, [*for_kinds, *for_sources], found.releasing, revoking)
+            self._warn_of_absent(subject, [Ref.of(each).key for each in objects], outline, identity)
         for manifest in objects:
             self._print(manifest)
         self._warn(subject, *found.warnings)
@@ -233,19 +232,31 @@ class _Builder:
             self.output.gaps[identity] = f"{subject}: {found.gaps[0]}"
         await self._warn_of_obsolete(subject, name)
 
+    def _source_roles(self, subject: Parent, name: str, found: Needs) -> list[Manifest]:
+        """The objects for a controller that may not list Secrets. A permit reads its sources only once."""
+        controller = self.planner.settings.source_watcher
+        if controller is None or subject.kind in TEMPLATES:
+            return []
+        if has_polled_secrets(found.reads):
+            self._warn(subject, POLLED_SECRETS)
+        return list(source_roles(name, controller, found.reads, is_local=bool(subject.namespace)))
+
     def _print(self, manifest: Manifest) -> None:
         metadata = manifest["metadata"] | {"labels": LABELS | manifest["metadata"].get("labels", {})}
         key = Ref.of(manifest).key
         annotations = KEEP_ANNOTATIONS if is_prune_role(key) else ANNOTATIONS
         self.output.objects[key] = annotated(manifest | {"metadata": metadata}, annotations)
 
-    def _warn_of_absent(self, subject: Parent, namespaces: set[str], outline: Outline, identity: Identity) -> None:
+    def _warn_of_absent(self, subject: Parent, keys: Sequence[Key], outline: Outline, identity: Identity) -> None:
         """Warn about the RoleBindings whose namespaces are missing, or are being deleted."""
         known = self.cache.namespaces
-        absent = sorted(name for name in namespaces if name not in known or terminating(known[name]))
+        namespaces = {key.namespace for key in keys} - {"", identity.namespace}
+        missing = {name for name in namespaces if name not in known or terminating(known[name])}
+        self.output.absent.update(missing)
+        # No remedy below helps with the binding for a source. The parent reports that source itself.
+        absent = sorted(missing & {key.namespace for key in keys if not is_for_controller(key.name)})
         if not absent:
             return
-        self.output.absent.update(absent)
         if outline.shared:
             alternative = "grant them with a ClusterRole of your own"
         elif identity.namespace == ACCOUNTS_NAMESPACE:

@@ -1,5 +1,6 @@
 """The step "report": gathers the facts for the status of a parent, and saves it."""
 
+from collections.abc import Iterator
 from contextlib import suppress
 from itertools import chain
 
@@ -14,10 +15,11 @@ from manager.reconcile.rollouts.waves import progress_of
 from manager.reconcile.state import ParentState
 from policy.account import exposure
 from policy.kube.timestamps import format_time
-from policy.plan.messages.denials import see_rbac
 from policy.plan.messages.failures import some
 from policy.plan.messages.hints import health_hints, missing_source_hints, source_hints
+from policy.plan.messages.watches import PolledSource, describe_sources, describe_targets
 from policy.rbac.prune_roles import describe_wait
+from policy.rbac.watch_roles import SECRETS
 from policy.removal.access import describe_revocations
 from policy.upgrade.parents import closed_namespaces, closed_system_namespaces, stays_closed
 
@@ -94,12 +96,19 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
         found.append((Reason.ACCOUNT_EXPOSED, exposed))
     if roles := plan_ctx.deleted_roles(state.parent):
         found.append((Reason.ROLE_DELETION_PENDING, describe_wait(roles)))
-    sources = ctx.scheduler.unwatched_sources(state.last_plan.sources)
-    if unwatched := [*ctx.scheduler.unwatched(state), *([f"the sources {some(sources)}"] if sources else [])]:
-        message = (
-            f"the controller may not watch {', '.join(unwatched)}, so it may detect changes only at the resync: grant it "
-            'list and watch with a ClusterRole labelled rbac.copyhold.dev/aggregate-to-watch: "true"'
-            f"{see_rbac(state.parent.argument)}"
-        )
-        found.append((Reason.WATCH_FORBIDDEN, message))
-    return tuple(found)
+    return (*found, *_watch_warnings(ctx, state))
+
+
+def _watch_warnings(ctx: ReconcileContext, state: ParentState) -> Iterator[tuple[Reason, str]]:
+    argument = state.parent.argument
+    titles = set(ctx.scheduler.unwatched_sources(state.last_plan.sources))
+    polled = [
+        PolledSource(str(source), (source.resource.group, source.resource.plural) == SECRETS, bool(source.name))
+        for source in (state.last_plan.sources if titles else ())
+        if str(source) in titles
+    ]
+    of_sources = list(describe_sources(polled, argument))
+    if messages := [*of_sources, *describe_targets(ctx.scheduler.unwatched(state), argument)]:
+        yield Reason.WATCH_FORBIDDEN, "; ".join(messages)
+    if of_sources:
+        yield Reason.SOURCE_POLLED, "; ".join(of_sources)

@@ -88,6 +88,24 @@ async def test_a_command_learns_every_setting(publisher: Publisher, user: Viewer
     assert capsys.readouterr().err == ""
 
 
+async def test_a_command_learns_the_account_of_a_controller_that_may_not_watch_secrets(
+    private: Access, owner: Api, publisher: Publisher, user: Viewer
+) -> None:
+    writer = ref(BINDING["apiVersion"], "RoleBinding", "writer", HOME) | {
+        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "edit"},
+        "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": "strict"}],
+    }
+    owner.apply(writer).expect(200, 201)
+    where = endpoint(private)
+    client = Client(replace(where, credentials=As(where.credentials, "strict", ())))
+    learned = []
+    for each in (replace(publisher, cluster=ApiCluster(client)), publisher):
+        await each.attempt()
+        learned.append((await PlanSources().with_settings_of(user.cluster)).controller.source_watcher)
+    await client.close(1.0)
+    assert learned == [Identity(HOME, "copyhold"), None]
+
+
 async def test_the_console_finds_the_namespace_of_the_keys(user: Viewer) -> None:
     assert await user.find_keys_namespace() == HOME
 

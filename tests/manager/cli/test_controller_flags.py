@@ -31,4 +31,8 @@ def test_the_default_of_a_flag_is_that_of_its_setting(command: str) -> None:
 
 
 def test_each_published_value_is_a_setting() -> None:
-    assert PublishedSettings.model_fields.keys() - {"version", "kinds", "leases"} == AFFECTED_KINDS.keys() <= FLAGS
+    assert (
+        PublishedSettings.model_fields.keys() - {"version", "kinds", "leases", "watches_secrets"}
+        == AFFECTED_KINDS.keys()
+        <= FLAGS
+    )

@@ -218,6 +218,21 @@ async def test_again_event_ends_the_pause() -> None:
     assert script.states[-1] == (WatchState.SYNCED, None)
 
 
+async def test_again_event_restarts_the_back_off_of_a_refused_watch() -> None:
+    """The authorizer can still refuse the first request after a new role."""
+    again, slept = asyncio.Event(), []
+    script = Script([*[Forbidden("cannot list")] * 5, listing(5)], [[None]])
+
+    async def sleep(seconds: float) -> None:
+        slept.append(seconds)
+        if len(slept) == 3:
+            again.set()
+
+    script.sleep = sleep  # type: ignore[method-assign]
+    await script.run(again=again)
+    assert slept[3:5] == slept[:2]
+
+
 async def test_any_other_problem_is_retried() -> None:
     """For example, a selector that the API server rejects must not end the process."""
     blocked = Blocked(Reason.KIND_UNKNOWN, "no such kind")

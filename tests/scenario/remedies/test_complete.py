@@ -24,6 +24,7 @@ FOLLOWED = {
     "test_health.py::test_ready_and_dependants_follow_the_health_of_a_deployment": "Unhealthy",
     "test_precedence.py::test_both_parents_name_the_fields_of_a_tenant_in_a_locked_object": "Protected",
     "test_rbac_remedies.py::test_remedy_works_for_a_kind_that_the_controller_may_not_watch": "WatchForbidden",
+    "apply/test_unlisted_secrets.py::test_status_names_a_polled_source_until_its_role_arrives": "SourcePolled",
     "test_rollout_commands.py::test_the_commands_steer_a_rollout": "RolloutPaused RolloutPromotionNeeded",
     "test_rollout_halts.py::test_a_replaced_owner_loses_access_during_a_halt": "TargetsMissing",
     "test_rollout_halts.py::test_each_kind_of_fix_ends_a_halt": "RolloutHalted",
