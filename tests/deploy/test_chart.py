@@ -45,11 +45,11 @@ def built(kubectl: Path, folder: Path, components: list[str]) -> list[Manifest]:
     kustomization = {
         "apiVersion": "kustomize.config.k8s.io/v1beta1",
         "kind": "Kustomization",
-        "resources": ["deploy/manager"],
+        "resources": ["deploy/manager", "deploy/restart"],
         "components": [f"deploy/families/{component}" for component in components],
     }
     (folder / "deploy").mkdir()
-    for each in ("manager", "families"):
+    for each in ("manager", "restart", "families"):
         shutil.copytree(DEPLOY / each, folder / "deploy" / each)
     (folder / "kustomization.yaml").write_text(yaml.safe_dump(kustomization))
     done = subprocess.run(
