@@ -6,22 +6,27 @@ from itertools import islice
 
 from apis.intent import Identity
 from apis.meta import RESTART_MANAGER, Key, Manifest
-from apis.problems import Forbidden, Gone, Problem, Unavailable
+from apis.problems import Forbidden, Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from apis.values import value_class
 from manager.common.pacing import gathered
+from manager.common.source_budget import READING, SourceBudget
 from manager.kube.interfaces import Actor, Resource
 from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.applying.health import POLL_PERIOD
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.state import ParentState
 from policy.kube.timestamps import parse_time
+from policy.memory import MIB
 from policy.restart.progress import Restart, Stage, after_restart, unfinished, with_restart
 from policy.restart.workloads import KINDS, RESTARTER, SELECTOR, restart_patch, title, uses
 from policy.rollout.progress import Phase
 
 WORKLOADS = {kind: Resource("apps", "v1", kind, f"{kind.lower()}s", namespaced=True) for kind in KINDS}
+
+MOST_BYTES = 8 * MIB
+"""The size of the labelled workloads of one namespace, about 1,000 of them. A team must not use up the controller's memory."""
 
 FIRST_POLL = 1.0
 """The least seconds between two reads of the workloads. The delay grows with the time since the apply."""
@@ -85,7 +90,7 @@ class Restarts:
     async def _restart(self, namespace: str, targets: Sequence[_Unfinished], result: Result) -> list[tuple[str, Problem]]:
         versions = {each.applied.key: version for each in targets if (version := Restart.of(each.applied).version)}
         try:
-            workloads = [each for kind in KINDS for each in await self._list(kind, namespace)]
+            workloads = await self._list(namespace)
         except Problem as problem:
             return [self._failed(target, _explained(problem, "its workloads cannot be listed")) for target in targets]
 
@@ -110,8 +115,20 @@ class Restarts:
         parent = self._state.parent
         return Actor(Identity(self._ctx.settings.namespace, RESTARTER), parent.uid, restricted=parent.is_local)
 
-    async def _list(self, kind: str, namespace: str) -> list[Manifest]:
-        return (await self._ctx.cluster.list(WORKLOADS[kind], namespace, labels=SELECTOR, actor=self._actor)).items
+    async def _list(self, namespace: str) -> list[Manifest]:
+        with SourceBudget(MOST_BYTES).step() as step:
+            token = READING.set(step)
+            try:
+                lists = [
+                    await self._ctx.cluster.list(WORKLOADS[kind], namespace, labels=SELECTOR, actor=self._actor) for kind in KINDS
+                ]
+            except Invalid as problem:
+                if not step.is_exceeded:
+                    raise
+                raise problem.reworded(f"those with the label exceed {MOST_BYTES // MIB} MiB: label fewer workloads") from None
+            finally:
+                READING.reset(token)
+        return [workload for listing in lists for workload in listing.items]
 
     async def _patch(self, workload: Manifest, versions: dict[Key, str]) -> tuple[Manifest, Problem | None]:
         """The workload after its patch, if it needs one. A refusal does not keep the other workloads from theirs."""

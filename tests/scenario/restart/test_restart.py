@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import RESTART
+from apis.meta import REQUEST_RECONCILE, RESTART
 from tests.support.api import eventually, ref
 from tests.support.rollouts import CANARY, later
 from tests.support.rotation import RESTARTER, Rotation, restart_annotations, user_of
@@ -136,6 +136,23 @@ def test_a_failed_restart_stops_no_wave_and_is_repeated(stage):
     stage.manager()
     fleet.becomes("1:1 1:1")
     eventually(lambda: not condition(stage, fleet.parent))
+
+
+@pytest.mark.e2e
+def test_too_many_labelled_workloads_fail_only_in_their_namespace(stage, monkeypatch):
+    monkeypatch.setattr("manager.reconcile.applying.restarts.MOST_BYTES", 50_000)
+    stage.manager()
+    fleet = Rotation(stage, 2)
+    large = user_of("db", namespace=fleet.spaces[0], name="large")
+    large["metadata"]["annotations"] = {"padding": "x" * 50_000}
+    stage.create(large)
+    fleet.start()
+    fleet.rotate("1")
+    fleet.becomes("1:0 1:1")
+    eventually(lambda: "label fewer workloads" in condition(stage, fleet.parent))
+    stage.api.merge_patch(large, {"metadata": {"labels": None}}).expect(200)
+    stage.api.merge_patch(fleet.parent, {"metadata": {"annotations": {REQUEST_RECONCILE: "1"}}}).expect(200)
+    fleet.becomes("1:1 1:1")
 
 
 @pytest.mark.e2e
