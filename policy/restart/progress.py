@@ -16,6 +16,9 @@ from policy.ssa.payload import Desired, digest_of
 
 _REPORTED = (Reason.PROGRESSING, Reason.UNHEALTHY, Reason.RESTART_PENDING)
 
+_UNKNOWN = "0" * 16
+"""A digest that matches no data and no manifest."""
+
 
 class Stage(StrEnum):
     """How far the restart for the present data has come."""
@@ -51,6 +54,17 @@ def data_digest(desired: Desired) -> str:
 def causes_restart(desired: Desired, record: Record | None) -> bool:
     """Whether an apply restarts the workloads. A record without a digest is that of a create, an adoption or an upgrade."""
     return desired.policy.restart and Restart.of(record).digest not in ("", data_digest(desired))
+
+
+def before_apply(desired: Desired, record: Record | None) -> Record | None:
+    """The record to store before an apply that restarts the workloads. None for any other apply.
+
+    A crash can lose the record of the restart. A revert would then match the stored digests, and repair no Pod.
+    """
+    restart = Restart.of(record)
+    if record is None or restart.digest == _UNKNOWN or not causes_restart(desired, record):
+        return None
+    return replace(record, payload=_UNKNOWN, restart=str(restart._replace(digest=_UNKNOWN)))
 
 
 def with_restart(desired: Desired, before: Record | None, record: Record, version: str) -> Record:

@@ -11,12 +11,14 @@ from tests.support.stage import Stage, group
 from tests.support.workloads import deployment
 
 RESTARTER = "system:serviceaccount:copyhold-system:copyhold-restarter"
+MANIFESTS = ROOT / "deploy/restart/restarter.yaml"
+WAIT = {"restart": True, "wait": True}
 
 
 def install_restarter(admin: Api) -> None:
     """Apply `deploy/restart`. Its policy concerns no other user, so it can stay."""
     admin.apply(ref("v1", "Namespace", "copyhold-system")).expect(200, 201)
-    manifests = manifests_in((ROOT / "deploy/restart/restarter.yaml").read_text())
+    manifests = manifests_in(MANIFESTS.read_text())
     for manifest in manifests:
         admin.apply(manifest, force=True).expect(200, 201)
     in_force(admin, *manifests)
@@ -61,11 +63,15 @@ class Rotation(Rollouts):
         """Change the source."""
         self.stage.api.merge_patch(self.source, {"stringData": {"password": password}}).expect(200)
 
+    def passwords(self) -> list[str]:
+        """The password of each copy."""
+        copies = (self.stage.read(ref("v1", "Secret", "db", space)) for space in self.spaces)
+        return [b64decode(each["data"]["password"]).decode() for each in copies]
+
     def state(self) -> str:
         """For each namespace, the password of its copy, a colon, and how often `web` was edited."""
-        copies = (self.stage.read(ref("v1", "Secret", "db", space))["data"]["password"] for space in self.spaces)
         edits = (self.stage.read(each)["metadata"]["generation"] - 1 for each in self.workloads)
-        return " ".join(f"{b64decode(password).decode()}:{count}" for password, count in zip(copies, edits, strict=True))
+        return " ".join(f"{password}:{count}" for password, count in zip(self.passwords(), edits, strict=True))
 
     def becomes(self, state: str) -> None:
         """Wait for this state."""

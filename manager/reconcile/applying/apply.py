@@ -3,7 +3,7 @@
 import asyncio
 import random
 import sys
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import partial
@@ -24,7 +24,7 @@ from manager.reconcile.actions.outcome import Between, ExecuteOptions, Outcome, 
 from manager.reconcile.applying.executor import execute
 from manager.reconcile.applying.health import HealthChecks
 from manager.reconcile.applying.recreation import guard_batch
-from manager.reconcile.applying.restarts import Restarts
+from manager.reconcile.applying.restarts import Restarts, with_announced_restart
 from manager.reconcile.context import ReconcileContext, Result, Wait
 from manager.reconcile.planning.live import read_parent, resource_of
 from manager.reconcile.planning.plan_context import PlanRequest
@@ -97,7 +97,7 @@ async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, hook
     for attempt in range(MAX_ATTEMPTS):
         async with hooks.turns.recording:
             unannounced = await _record_first(ctx, state, plan, hooks)
-        tally = await _execute(ctx, state, plan, hooks, last=attempt == MAX_ATTEMPTS - 1)
+        tally = await _execute(ctx, state, plan, hooks, unannounced, last=attempt == MAX_ATTEMPTS - 1)
         result.merge(tally.result)
 
         if not hooks.whole:
@@ -126,14 +126,14 @@ async def finish(ctx: ReconcileContext, state: ParentState) -> Result:
 
 
 async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks: ApplyHooks) -> dict[Key, Record | None]:
-    """Add the finalizer and record the new targets, so that a crash leaks nothing. Returns the records that this has replaced."""
+    """Add the finalizer and record the new targets and restarts, so that a crash loses none. Returns the replaced records."""
     needs_finalizer = not state.parent.deleting and state.parent.kind.finalizer not in state.parent.finalizers
     if needs_finalizer and plan.writes:
         await set_finalizer(ctx, state, present=True)
 
     announced = {}
     async for decision in paced(plan.decisions):
-        if (record := announce(decision, plan.owner)) is not None:
+        if (record := with_announced_restart(decision, announce(decision, plan.owner))) is not None:
             announced[decision.key] = record
     if not announced:
         await _confirm_parent(ctx, state.parent, plan)
@@ -189,7 +189,15 @@ class _Tally:
             self.failed.setdefault(unit_of(decision), []).append(problem)
 
 
-async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks: ApplyHooks, *, last: bool) -> _Tally:
+async def _execute(
+    ctx: ReconcileContext,
+    state: ParentState,
+    plan: Plan,
+    hooks: ApplyHooks,
+    unannounced: Mapping[Key, Record | None],
+    *,
+    last: bool,
+) -> _Tally:
     """Execute a plan once. In the `last` attempt, a stale target counts as failed."""
     tally = _Tally(unsent={decision.key for decision in plan.writes})
     before = {key: state.records.get(key) for key in map(attrgetter("item.key"), plan.decisions)}
@@ -206,7 +214,7 @@ async def _execute(ctx: ReconcileContext, state: ParentState, plan: Plan, hooks:
             if outcome.wrote or state.records.get(key) is before[key]:
                 _settle(ctx, state, outcome, tally.result)
                 checks.add(outcome)
-                restarts.add(outcome, before[key])
+                restarts.add(outcome, unannounced.get(key, before[key]))
             if outcome.wrote and is_repair(decision):
                 state.retries.repaired(key, ctx.clock.monotonic())
             if outcome.wrote and is_rewrite(decision):

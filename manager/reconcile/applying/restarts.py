@@ -19,7 +19,8 @@ from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.state import ParentState
 from policy.kube.timestamps import parse_time
 from policy.memory import MIB
-from policy.restart.progress import Restart, Stage, after_restart, unfinished, with_restart
+from policy.plan.decide import Decision, Verb
+from policy.restart.progress import Restart, Stage, after_restart, before_apply, unfinished, with_restart
 from policy.restart.workloads import KINDS, RESTARTER, SELECTOR, restart_patch, title, uses
 from policy.rollout.progress import Phase
 
@@ -41,6 +42,14 @@ class _Unfinished:
     applied: Record
     shown: Record
     waits: bool
+
+
+def with_announced_restart(decision: Decision, announced: Record | None) -> Record | None:
+    """The record to store before a write, given the one that a new target needs. None if the stored one is enough."""
+    desired = decision.item.desired
+    if desired is None or not desired.policy.restart or decision.verb not in (Verb.CREATE, Verb.ADOPT, Verb.APPLY):
+        return announced
+    return before_apply(desired, announced or decision.item.record) or announced
 
 
 class Restarts:

@@ -4,8 +4,10 @@ from dataclasses import replace
 
 import pytest
 
+from manager.admission.sync import manifests as admission_policies
 from tests.support import stage as stages
 from tests.support.embedded import beside
+from tests.support.policies import ALLOWED, MANAGER_NAMESPACE, canary, obeyed
 from tests.support.process import place
 from tests.support.rotation import install_restarter
 
@@ -14,6 +16,9 @@ from tests.support.rotation import install_restarter
 def installation(server, tmp_path_factory):
     with beside(server) as own, place(own, tmp_path_factory.mktemp("installation")) as prepared:
         install_restarter(prepared.api)
+        for manifest in (*canary(), *admission_policies(manager_namespace=MANAGER_NAMESPACE, allowed=[ALLOWED])):
+            prepared.api.apply(manifest).expect(201)
+        obeyed(prepared.api)
         yield prepared
 
 

@@ -5,11 +5,9 @@ import pytest
 from apis.meta import REQUEST_RECONCILE, RESTART
 from tests.support.api import eventually, ref
 from tests.support.rollouts import CANARY, later
-from tests.support.rotation import RESTARTER, Rotation, restart_annotations, user_of
+from tests.support.rotation import RESTARTER, WAIT, Rotation, restart_annotations, user_of
 from tests.support.stage import RBAC, config_map, group
 from tests.support.workloads import report, shows
-
-WAIT = {"restart": True, "wait": True}
 
 
 def condition(stage, parent, type_="RestartPending"):
@@ -153,6 +151,19 @@ def test_too_many_labelled_workloads_fail_only_in_their_namespace(stage, monkeyp
     stage.api.merge_patch(large, {"metadata": {"labels": None}}).expect(200)
     stage.api.merge_patch(fleet.parent, {"metadata": {"annotations": {REQUEST_RECONCILE: "1"}}}).expect(200)
     fleet.becomes("1:1 1:1")
+
+
+@pytest.mark.e2e
+def test_the_revert_of_a_refused_change_restarts_nothing(stage):
+    manager, fleet = stage.manager(), Rotation(stage, 1)
+    fleet.start(fleet.copies(policy={"restart": True, "protect": False}))
+    stage.api.merge_patch(ref("v1", "Secret", "db", fleet.spaces[0]), {"immutable": True}).expect(200)
+    fleet.rotate("1")
+    stage.ready(fleet.parent, "False")
+    fleet.rotate("0")
+    stage.ready(fleet.parent)
+    manager.idle()
+    assert fleet.state() == "0:0"
 
 
 @pytest.mark.e2e
