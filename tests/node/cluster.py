@@ -43,19 +43,19 @@ class Cluster:
         """Run a kubectl command line that may fail."""
         return Kubectl(self.server.access.kubectl, self.client.kubeconfig, self.client.folder).run(command)
 
-    def copyhold(self, *words: str, source: Path = ROOT) -> str:
-        """Run `copyhold` from a checkout, and return its output."""
+    def copyhold(self, *words: str, source: Path = ROOT, code: int = 0) -> str:
+        """Run `copyhold` from a checkout, expect this exit code, and return its output."""
         command = [sys.executable, "-m", "manager.cli", *words, f"--kubeconfig={self.client.kubeconfig}"]
         done = subprocess.run(command, cwd=source, env={}, capture_output=True, text=True, timeout=SECONDS, check=False)
-        assert done.returncode == 0, done.stdout + done.stderr
+        assert done.returncode == code, done.stdout + done.stderr
         return done.stdout
 
-    def install(self, *values: str, chart: Path = CHART) -> None:
-        """Install a chart with these `--set` values, in a namespace that enforces the Pod Security level `restricted`."""
+    def install(self, *values: str, chart: Path = CHART, file: Path | None = None) -> None:
+        """Install a chart with these `--set` values and this file, in a namespace with the Pod Security level `restricted`."""
         namespace = ref("v1", "Namespace", NAMESPACE)
         namespace["metadata"]["labels"] = {"pod-security.kubernetes.io/enforce": "restricted"}
         self.api.apply(namespace).expect(200, 201)
-        self.helm("install", str(chart), *(f"--set={value}" for value in values))
+        self.helm("install", str(chart), *(f"--set={value}" for value in values), *([f"--values={file}"] if file else ()))
         self.wait_for_rollout()
 
     def wait_for_rollout(self) -> None:
