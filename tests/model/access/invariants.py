@@ -1,4 +1,4 @@
-"""The four invariants of access. Each function yields the violations that it finds while the controller is idle.
+"""The five invariants of access. Each function yields the violations that it finds while the controller is idle.
 
 They compare the API server's answers with the model. From a status, they read only the phase and the condition Ready.
 """
@@ -6,7 +6,19 @@ They compare the API server's answers with the model. From a status, they read o
 from functools import cache
 from itertools import product
 
-from tests.model.access.manifests import ACCOUNTS, CLOSED, GROUPS, NETWORKING, OPEN, TEAMS, TEMPLATE, USERS, policy
+from tests.model.access.manifests import (
+    ACCOUNTS,
+    CLOSED,
+    GROUPS,
+    NETWORKING,
+    OPEN,
+    ROTATING,
+    TEAMS,
+    TEMPLATE,
+    USERS,
+    password,
+    policy,
+)
 from tests.support.api import ref
 from tests.support.controller_rbac import NAMESPACE
 from tests.support.crds import conditions_of
@@ -14,7 +26,7 @@ from tests.support.deploy.access import MANAGER, may
 from tests.support.stage import RBAC, VERSION
 
 VIEW = {"list configmaps"}
-EDIT = VIEW | {"get secrets a", "get secrets b", "patch networkpolicies.networking.k8s.io deny"}
+EDIT = VIEW | {"get secrets a", "get secrets b", "patch networkpolicies.networking.k8s.io deny", "patch deployments.apps web"}
 ADMIN = EDIT | {f"patch rolebindings.{RBAC} viewers"}
 GRANTS = {"view": VIEW, "edit": EDIT, "admin": ADMIN, "a": {"get secrets a"}, "b": {"get secrets b"}}
 PROBES = ADMIN | {"patch resourcequotas quota"}
@@ -29,6 +41,7 @@ RESOURCES = {
     "ResourceQuota": "resourcequotas",
     "Role": f"roles.{RBAC}",
     "RoleBinding": f"rolebindings.{RBAC}",
+    "Secret": "secrets",
 }
 
 SLACK = 120
@@ -98,7 +111,19 @@ def readiness(site, world):
                     yield f"4: {title} is Ready, but its ServiceAccount may not patch a {written} in {place}"
 
 
-INVARIANTS = (permissions, protection, continuity, readiness)
+def rotation(site, world):
+    """5. Each team gets a new password, whatever a team does with its workload. Only a labelled workload restarts, and once."""
+    parent = site.read(ROTATING)
+    for team in TEAMS if parent else ():
+        if (site.read(ref("v1", "Secret", "db", team)) or {}).get("data") != password(world.password)["data"]:
+            yield f"5: {team} lacks the password {world.password}: {conditions_of(parent)}"
+    for team, workload in world.workloads.items():
+        generation = site.read(ref("apps/v1", "Deployment", "web", team))["metadata"]["generation"]
+        if generation != workload.generation:
+            yield f"5: the Deployment of {team} has the generation {generation} instead of {workload.generation}"
+
+
+INVARIANTS = (permissions, protection, continuity, readiness, rotation)
 
 
 def read_permit(site, permit):
@@ -130,7 +155,7 @@ def _writes(subject):
     """The namespace, the kind and the name of each target. The name is empty if it is not fixed."""
     place = "shop" if subject["kind"] == TEMPLATE or subject["metadata"]["name"].startswith("offer") else "blog"
     for group in subject["spec"]["resources"]:
-        yield from ((place, each["kind"], "") for each in group.get("namespacedItems") or ())
+        yield from ((place, each["kind"], each.get("name", "")) for each in group.get("namespacedItems") or ())
         for each in group.get("targets") or ():
             yield place, each["kind"], "" if "{{" in each["metadata"]["name"] else each["metadata"]["name"]
 

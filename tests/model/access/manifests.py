@@ -1,5 +1,7 @@
 """The objects of the histories. Only the team `blog` is a Tenant. All permits are requested in `shop`."""
 
+from base64 import b64encode
+
 from tests.support.api import ref
 from tests.support.permits import GLOBAL as TEMPLATE
 from tests.support.permits import role_binding
@@ -14,14 +16,18 @@ KINDS = {"NetworkPolicy", "ResourceQuota", "Role", "RoleBinding", "ClusterRole",
 KINDS |= {"PersistentVolumeClaim", "ResourcePermit", TEMPLATE}
 """The kinds that a history changes, besides those of the other models."""
 
+ROTATING = ref(VERSION, "GlobalTenantResource", "db")
+CANARY = "staging"
+"""The parent that restarts the workloads of both teams, and the platform's own namespace for its first wave."""
+
 CLOSED = {"podSelector": {}, "policyTypes": ["Ingress"]}
 OPEN = CLOSED | {"ingress": [{}]}
 
 
 def teams():
-    """The namespaces and the users. Each team has a runner with the permissions of its editor."""
+    """The namespaces, the users and the password. Each team has a runner with the permissions of its editor."""
     yield ref(VERSION, "Tenant", "blog") | {"spec": {"owners": [{"kind": "User", "name": "blog-admin"}]}}
-    for name in (*TEAMS, "tools"):
+    for name in (*TEAMS, "tools", CANARY):
         yield labelled(ref("v1", "Namespace", name), {"copyhold.dev/tenant": name} if name == "blog" else {})
     for user, (team, role) in USERS.items():
         yield role_binding(user, team, role, user)
@@ -29,6 +35,7 @@ def teams():
     for team in TEAMS:
         yield ref("v1", "ServiceAccount", RUNNER, team)
         yield role_binding(RUNNER, team, "edit", f"system:serviceaccount:{team}:{RUNNER}")
+    yield password(0)
     yield role_binding(REVIEWER, "shop", "copyhold-permit-reviewer", REVIEWER)
 
 
@@ -74,6 +81,11 @@ def _template(name, targets, **spec):
 def policy(name, spec, namespace=None):
     """A NetworkPolicy."""
     return ref(NETWORKING, "NetworkPolicy", name, namespace) | {"spec": spec}
+
+
+def password(value):
+    """The source of the parent `db`."""
+    return ref("v1", "Secret", "db", "tools") | {"data": {"password": b64encode(str(value).encode()).decode()}}
 
 
 def labelled(manifest, labels):

@@ -15,6 +15,7 @@ PLOTS = (
     "apply deny; copy; source deny open; source web open",
     "apply items; item deny open; apply deny; item web open",
     "apply shop-editor; sweep blog-admin; apply shop-admin",
+    "distribute; label blog on; label shop on; pause blog on; rotate; label shop off; rotate",
     "offer edit; request {user} offer; offer view git; approve",
     "request {user} {template}; approve; finalize {user}; wait 70",
     "request {user} {template}; approve; extend {user} {template}; approve; wait 70",

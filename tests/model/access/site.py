@@ -26,6 +26,7 @@ from tests.support.policies import ALLOWED, canary, obeyed
 from tests.support.process import install
 from tests.support.rbac import in_force
 from tests.support.rendering import Shared
+from tests.support.rotation import install_restarter
 from tests.support.stage import VERSION
 from tests.support.timeouts import scaled
 
@@ -58,6 +59,7 @@ class Site:
         self.access, self.api, self.folder = access, api, folder
         self.groups, self.queues, self.log = {}, [], []
         install(api)
+        install_restarter(api)
         self.put(*canary(), *admission_policies(manager_namespace=NAMESPACE, allowed=[ALLOWED]))
         obeyed(api)
         self.put(*manifests.teams())

@@ -5,13 +5,15 @@ To add a step, write a function and list the values of its arguments in `@step`.
 
 import json
 
+from apis.meta import RESTART
 from tests.model.access import chart, manifests
 from tests.model.access.invariants import claims, phase, read_permit
-from tests.model.access.manifests import CLOSED, OPEN, REVIEWER, RUNNER, TEMPLATE, USERS, labelled
+from tests.model.access.manifests import CANARY, CLOSED, OPEN, REVIEWER, ROTATING, RUNNER, TEAMS, TEMPLATE, USERS, labelled
 from tests.model.access.site import ADMINISTRATOR
-from tests.model.access.world import DURATION, Permit
+from tests.model.access.world import DURATION, Permit, Workload
 from tests.support.api import ref
 from tests.support.manifests import manifests_in
+from tests.support.rotation import user_of
 from tests.support.stage import RBAC, VERSION, config_map
 from tests.support.timeouts import scaled
 
@@ -52,9 +54,28 @@ def copy(site, world, account="own"):
     site.run(ADMINISTRATOR, f"copy networkpolicy -n shop --from-selector share=all --to blog --name copy {named} {YES}")
 
 
-@step(("gtr/deny", "gtr/copy", "gtr/items", "gtr/viewers", "grpt/offer"))
+@step(("waves", "waves", "once"))
+def distribute(site, world, pace="waves"):
+    """Copy the password with restarts. No workload of the model ever becomes healthy, so the canary has none."""
+    canary = f"--canary {CANARY}" if pace == "waves" else f"--canary {CANARY}-" if world.has_canary else ""
+    site.run(ADMINISTRATOR, f"copy secret/db -n tools --to {CANARY},{','.join(TEAMS)} --name db --restart {canary} {YES}")
+    world.has_canary = pace == "waves"
+
+
+@step()
+def rotate(site, world):
+    """Only the workloads that have the label now may restart."""
+    world.password += 1
+    if site.read(ROTATING):
+        for workload in world.workloads.values():
+            workload.generation += workload.is_labelled
+    site.put(manifests.password(world.password))
+
+
+@step(("gtr/deny", "gtr/copy", "gtr/db", "gtr/items", "gtr/viewers", "grpt/offer"))
 def delete(site, world, name):
     site.run(ADMINISTRATOR, f"delete {name} {YES}")
+    world.has_canary &= name != "gtr/db"
 
 
 @step(("view", "edit", "admin"), ("command", "git"))
@@ -110,6 +131,23 @@ def write(site, world, name, state):
 def render(site, world, name, account=RUNNER):
     """The admin of `blog` opens it with a TenantResource."""
     site.run("blog-admin", f"apply -f - -n blog {YES}", json.dumps(manifests.tenant_parent(name, account)))
+
+
+@step(TEAMS, ("on", "on", "off"))
+def label(site, world, team, state):
+    """The editor accepts restarts of the team's Deployment, or removes the label."""
+    _workload(site, world, team, {"metadata": {"labels": {RESTART: "true" if state == "on" else None}}}).is_labelled = (
+        state == "on"
+    )
+
+
+@step(TEAMS, ("on", "off"))
+def pause(site, world, team, state):
+    """The editor pauses or resumes it."""
+    is_paused = state == "on"
+    workload = _workload(site, world, team, {"spec": {"paused": is_paused or None}})
+    workload.generation += workload.is_paused != is_paused
+    workload.is_paused = is_paused
 
 
 @step(("shop-admin", "blog-admin"))
@@ -204,6 +242,15 @@ def outage(site, world, minutes):
 def _write(api, manifest, state):
     reply = api.delete(manifest) if state == "none" else api.apply(manifest, manager="kubectl", force=True)
     reply.expect(200, 201, 403, 404)
+
+
+def _workload(site, world, team, patch):
+    """Patch the team's Deployment, which the first such step creates. Returns its model."""
+    editor, manifest = site.as_(f"{team}-editor"), labelled(user_of("db", namespace=team), {})
+    if team not in world.workloads:
+        editor.create(manifest).expect(201)
+    editor.merge_patch(manifest, patch).expect(200)
+    return world.workloads.setdefault(team, Workload())
 
 
 def _request(site, world, user, template, command, before=None):

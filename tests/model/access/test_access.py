@@ -1,4 +1,4 @@
-"""The four invariants of access hold after each step of an administrator and two teams, under the production values."""
+"""The five invariants of access hold after each step of an administrator and two teams, under the production values."""
 
 import os
 from functools import partial
@@ -29,6 +29,8 @@ REGRESSIONS = {
     "overlooked_account": "defaults; apply shop-editor tools/runner; harden",
     "runner_of_a_team": "apply quota shop/copyhold-runner",
     "runner_without_its_binding": "unbind emergency",
+    "workload_in_an_earlier_wave": "distribute; label blog on; label shop on; rotate; pause blog on; label shop off; rotate",
+    "binding_in_an_earlier_wave": "distribute; label shop on; sweep blog-admin; rotate; distribute once; rotate",
 }
 
 REPLAYED = {"history": os.environ[VARIABLE]} if VARIABLE in os.environ else REGRESSIONS

@@ -20,6 +20,15 @@ class Permit:
 
 
 @dataclass
+class Workload:
+    """A team's Deployment. `generation` counts the team's edits of the spec, and the restarts that it has accepted."""
+
+    is_labelled: bool = False
+    is_paused: bool = False
+    generation: int = 1
+
+
+@dataclass
 class World:
     """The state of the model."""
 
@@ -29,6 +38,9 @@ class World:
     permits: list[Permit] = field(default_factory=list)
     was_unbound: bool = False  # whether the runner of `sandbox` has ever lost its binding
     protected: set[str] = field(default_factory=set)  # the UIDs of the targets that a Ready parent of the platform has had
+    password: int = 0  # in the source of the parent `db`
+    has_canary: bool = False  # whether that parent has one
+    workloads: dict[str, Workload] = field(default_factory=dict)  # by team
 
     def grant(self, template):
         """What a new request gets."""
