@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import partial
 from time import perf_counter
 
-from bench import cluster_day, fanout, peer, replicator, scale, second_day
+from bench import cluster_day, fanout, peer, replicator, restarts, scale, second_day
 from bench.large_cluster import LargeCluster
 from bench.report import Samples, number, rotated, table
 from bench.run import Note, prepared
@@ -22,6 +22,7 @@ PARTS = {
     "peer": "wide, and the same ConfigMaps with Flux's ssa package and in a cluster without admission policies",
     "day2": "wide, then a spec edit, a resync and the deletion",
     "secret": "a rotated Secret",
+    "restart": "a rotated Secret with policy.restart, and a Deployment in each of half as many namespaces as --size",
     "small": "the fan-out of half as many small parents as --size",
     "events": "CPU for an event at two sizes of the wide parent, also during a rollout",
     "small-events": "the same for small parents",
@@ -92,7 +93,9 @@ def _parts(
     copiers = [*each(partial(replicator.measure, half)), column(BARE, partial(replicator.measure_bare, half))]
     if arguments.replicator:
         copiers.append(column(replicator.COLUMN, partial(replicator.measure_peer, half, arguments.replicator)))
+    restarting = each(partial(restarts.measure, half), [version for version in versions if version.has_restarts])
     further = [
+        ("restart", [*restarting, column(BARE, partial(restarts.measure_bare, half))]),
         ("small", fan_outs(small)),
         ("events", each(partial(scale.growth, wide))),
         ("small-events", each(partial(scale.growth, small))),

@@ -30,6 +30,11 @@ class Version:
         """Whether its GlobalTenantResource has `spec.rollout`."""
         return " rollout:" in (self.tree / "deploy/crds/copyhold.dev_globaltenantresources.yaml").read_text()
 
+    @property
+    def has_restarts(self) -> bool:
+        """Whether it has `policy.restart`."""
+        return (self.tree / "deploy/restart").exists()
+
 
 @contextmanager
 def exported(commits: Sequence[str]) -> Iterator[list[Version]]:
