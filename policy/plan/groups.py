@@ -52,10 +52,12 @@ class CurrentGroups:
     def __init__(self, intent: Intent) -> None:
         self._paces_by_id: dict[str, set[Pace]] = {}
         self._paces_by_copy: dict[tuple[str, str], set[Pace]] = {}
+        self._unawaited_by_id: dict[str, set[bool]] = {}
 
         for position, group in enumerate(intent.groups):
             pace = group.policy.rollout
             self._paces_by_id.setdefault(_id(group, position), set()).add(pace)
+            self._unawaited_by_id.setdefault(_id(group, position), set()).add(group.policy.restart and not group.policy.wait)
             for query in group.copies:
                 self._paces_by_copy.setdefault((query.kind, query.copy_name or query.name), set()).add(pace)
 
@@ -68,6 +70,10 @@ class CurrentGroups:
         if paces := self._paces_by_copy.get((record.ref.kind, record.ref.name)):
             return Pace.IMMEDIATE in paces
         return self._paces_by_id.get(record.group_id) == {Pace.IMMEDIATE}
+
+    def restarts_without_wait(self, record: Record) -> bool:
+        """Whether the target's group has `restart` and no `wait`. No team may halt such a rotation, even by a conflict."""
+        return self._unawaited_by_id.get(record.group_id) == {True}
 
     def is_or_was_immediate(self, record: Record) -> bool:
         """Whether the target has `Immediate` in its present group, or had it at its last apply."""

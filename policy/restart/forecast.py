@@ -6,7 +6,7 @@ from typing import NamedTuple
 from apis.intent import Pace
 from apis.meta import Manifest, Ref
 from policy.plan.messages.failures import counted, some
-from policy.restart.workloads import SELECTOR, command, is_labelled, never_rolls
+from policy.restart.workloads import SELECTOR, command, is_labelled, runs_pods
 from policy.ssa.payload import Desired
 
 
@@ -31,13 +31,13 @@ def unlabelled_warnings(uses: Sequence[Use]) -> Iterator[str]:
     found = {Ref.of(each.workload).key: each.workload for each in uses if not is_labelled(each.workload)}
     if found:
         names = some([f"{key.kind} {key.namespace}/{key.name}" for key in sorted(found)], 10)
-        yield f"without its label, a workload keeps the old data ({names}): run {command('label', found[min(found)], SELECTOR)}"
+        labelling = command("label --overwrite", found[min(found)], SELECTOR)
+        yield f"without its label, a workload keeps the old data ({names}): run {labelling}"
 
 
 def awaited(uses: Sequence[Use]) -> list[Use]:
     """Those whose failure halts a rollout."""
-    restarted = (each for each in uses if is_labelled(each.workload) and not never_rolls(each.workload))
-    running = (each for each in restarted if each.workload["spec"].get("replicas") != 0)
+    running = (each for each in uses if is_labelled(each.workload) and runs_pods(each.workload))
     return [each for each in running if each.target.policy.wait and each.target.policy.rollout is Pace.WAVES]
 
 

@@ -11,7 +11,7 @@ from apis.record import MESSAGE_LIMIT, Record
 from policy.health.rules import Health, judge
 from policy.kube.conditions import cut
 from policy.plan.messages.failures import some
-from policy.restart.workloads import never_rolls, title, why_held
+from policy.restart.workloads import never_rolls, tests_data, title, why_held
 from policy.ssa.payload import Desired, digest_of
 
 _REPORTED = (Reason.PROGRESSING, Reason.UNHEALTHY, Reason.RESTART_PENDING)
@@ -34,13 +34,14 @@ class Restart(NamedTuple):
 
     digest: str = ""  # of the applied data
     stage: Stage = Stage.DONE
-    version: str = ""  # while it is due: the resourceVersion of the target, which the workloads get as an annotation
+    version: str = ""  # until it is done: the resourceVersion of the target, which the workloads get as an annotation
+    witnesses: str = ""  # while it is awaited: how many workloads began to replace their Pods
 
     @classmethod
     def of(cls, record: Record | None) -> "Restart":
         """The stored state. An unknown stage counts as done."""
-        digest, stage, version, *_ = f"{record.restart if record else ''}::".split(":")
-        return cls(digest, next((each for each in Stage if each == stage), Stage.DONE), version)
+        digest, stage, version, witnesses, *_ = f"{record.restart if record else ''}:::".split(":")
+        return cls(digest, next((each for each in Stage if each == stage), Stage.DONE), version, witnesses)
 
     def __str__(self) -> str:
         return ":".join(self).rstrip(":")
@@ -91,20 +92,25 @@ def unfinished(record: Record, message: str, *, waits: bool) -> Record:
 
 def after_restart(record: Record, users: Sequence[Manifest], *, waits: bool, is_in_wave: bool) -> Record:
     """The record of an applied target whose labelled `users` are all patched. Their health counts until their wave has passed."""
-    restart = Restart(Restart.of(record).digest)
+    restart = Restart.of(record)
+    testing = sum(tests_data(each, record.key, restart.version) for each in users)
+    witnesses = testing if restart.stage is Stage.DUE else int(restart.witnesses or 0)
+    awaited = replace(record, restart=str(restart._replace(stage=Stage.AWAITED, witnesses=str(witnesses))))
+
     judged = ((each, judge(Ref.of(each).key, each)) for each in users if waits and not never_rolls(each))
     if unready := [(each, health) for each, health in judged if health.reason is not Reason.SUCCEEDED]:
         workload, health = min(unready, key=lambda pair: pair[1].reason is not Reason.UNHEALTHY)
         others = f" ({len(unready) - 1} more of its workloads are not ready)" if unready[1:] else ""
         message = cut(f"{_cause(workload, health, record.key)}{others}", MESSAGE_LIMIT)
-        return replace(
-            record, restart=str(restart._replace(stage=Stage.AWAITED)), ok=False, reason=health.reason, message=message
-        )
+        return replace(awaited, ok=False, reason=health.reason, message=message)
+    if waits and is_in_wave and testing < witnesses:  # its team may have reacted to a failure, which must not pass the wave
+        cause = f"{witnesses - testing} of its restarted workloads were rolled back, paused, scaled to zero or removed"
+        return unfinished(awaited, f"{cause}, so the new data is not tested: revert it, or start them again", waits=True)
 
     held = list(filter(None, map(why_held, users)))
-    stage = Stage.AWAITED if waits and is_in_wave and users else Stage.HELD if held else Stage.DONE
-    record = replace(record, restart=str(restart._replace(stage=stage)))
-    return unfinished(record, f"old Pods remain: {some(held)}", waits=False) if held else record
+    if not (waits and is_in_wave and users):
+        awaited = replace(record, restart=str(Restart(restart.digest, Stage.HELD if held else Stage.DONE)))
+    return unfinished(awaited, f"old Pods remain: {some(held)}", waits=False) if held else awaited
 
 
 def _cause(workload: Manifest, health: Health, target: Key) -> str:

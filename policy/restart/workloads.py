@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from apis.meta import RESTART, RESTART_PREFIX, Key, Manifest, text_at
+from apis.meta import RESTART, RESTART_PREFIX, Key, Manifest, older, text_at
 from policy.ssa.fields import at
 from policy.ssa.payload import digest_of
 
@@ -70,6 +70,17 @@ def command(verb: str, workload: Manifest, *words: str) -> str:
 def never_rolls(workload: Manifest) -> bool:
     """Whether Kubernetes replaces none of its Pods by itself, so that waiting would never end."""
     return bool(workload["spec"].get("paused")) or text_at(workload, "spec", "updateStrategy", "type") == "OnDelete"
+
+
+def runs_pods(workload: Manifest) -> bool:
+    """Whether a restart starts new Pods, which can fail."""
+    return not never_rolls(workload) and workload["spec"].get("replicas") != 0
+
+
+def tests_data(workload: Manifest, target: Key, version: str) -> bool:
+    """Whether it runs the Pod template of this restart, or of a later one. `kubectl rollout undo` brings an older one back."""
+    found = text_at(workload, "spec", "template", "metadata", "annotations", annotation_key(target))
+    return runs_pods(workload) and bool(found) and not older(found, version)
 
 
 def why_held(workload: Manifest) -> str:

@@ -92,4 +92,28 @@ HEALTHY = workload("StatefulSet", replicas=0, status={"observedGeneration": 2})
 )
 def test_the_workloads_count_only_with_wait_and_until_their_wave_has_passed(users, waits, is_in_wave, expected):
     record = after_restart(replace(APPLIED, restart="abc:due:7"), users, waits=waits, is_in_wave=is_in_wave)
-    assert (record.ok, record.reason, Restart.of(record)) == (*expected[:2], Restart("abc", expected[2]))
+    assert (record.ok, record.reason, Restart.of(record)[:2]) == (*expected[:2], ("abc", expected[2]))
+
+
+def restarted(version="7", **spec):
+    template = {"metadata": {"annotations": {annotation_key(SECRET): version} if version else {}}}
+    counts = dict.fromkeys(("replicas", "readyReplicas", "currentReplicas"), spec.get("replicas", 2))
+    return workload("StatefulSet", status={"observedGeneration": 2} | counts, template=template, **spec)
+
+
+@pytest.mark.parametrize(
+    ("users", "passes"),
+    [
+        ([restarted()], True),
+        ([restarted("12"), restarted("")], True),
+        ([restarted("6")], False),
+        ([restarted("")], False),
+        ([restarted(replicas=0)], False),
+        ([restarted(updateStrategy=ON_DELETE)], False),
+        ([], False),
+    ],
+)
+def test_a_canary_does_not_pass_because_its_team_has_stopped_the_restart(users, passes):
+    awaited = after_restart(replace(APPLIED, restart="abc:due:7"), [restarted()], waits=True, is_in_wave=True)
+    assert after_restart(awaited, users, waits=True, is_in_wave=True).ok == passes
+    assert after_restart(awaited, users, waits=True, is_in_wave=False).ok

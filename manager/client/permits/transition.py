@@ -24,7 +24,7 @@ TIMEOUT = 20.0
 _NOT_ENDED = (
     "the permit has not ended, and any access that it grants stays: run this command again when the controller runs; "
     "until then, an administrator can run `copyhold release KIND/NAME -n NAMESPACE --force` on each of its targets, "
-    "and delete those that the permit has created"
+    "and delete those that the permit has created; the controller applies them again unless you then end the permit"
 )
 
 

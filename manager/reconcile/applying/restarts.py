@@ -97,7 +97,8 @@ class Restarts:
         return failures
 
     async def _restart(self, namespace: str, targets: Sequence[_Unfinished], result: Result) -> list[tuple[str, Problem]]:
-        versions = {each.applied.key: version for each in targets if (version := Restart.of(each.applied).version)}
+        restarts = {each.applied.key: Restart.of(each.applied) for each in targets}
+        versions = {key: restart.version for key, restart in restarts.items() if restart.stage is Stage.DUE}
         try:
             workloads = await self._list(namespace)
         except Problem as problem:

@@ -319,6 +319,8 @@ class Waves:
         cannot_prune = {failure.unit for failure in state.last_plan.all_problems() if _failed_before(rollout, failure)}
 
         def is_ignored(record: Record) -> bool:
+            if rollout.survey.current_groups.restarts_without_wait(record):
+                return True
             is_left_over = record.unit in cannot_prune and not rollout.survey.is_rendered(record)
             return is_left_over or _failed_before(rollout, record) or rollout.survey.is_ignored(record, leaving)
 

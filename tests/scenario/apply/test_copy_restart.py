@@ -23,7 +23,7 @@ def test_the_plan_counts_the_restarts_and_the_canary_comes_first(stage, admin):
     copy = f"copy secret/{name} -n {stage.home} --name {name} --yes"
     output = admin.run(f"{copy} --to {canary},{shop} --restart --canary {canary}")
     assert "a later change of the data restarts 1 workload in 1 namespace" in output
-    assert f"`kubectl label deployment/web copyhold.dev/restart=true --namespace {canary}`" in output
+    assert f"`kubectl label --overwrite deployment/web copyhold.dev/restart=true --namespace {canary}`" in output
     assert "the canary has no workload" in output
 
     stage.api.merge_patch(first, {"metadata": {"labels": labels}}).expect(200)

@@ -103,6 +103,38 @@ def test_a_workload_that_fails_during_the_interval_halts_the_rollout(stage):
 
 
 @pytest.mark.e2e
+def test_a_rollback_in_the_canary_halts_the_rollout_until_it_is_resumed(stage):
+    manager, fleet = stage.manager(), Rotation(stage, 2)
+    canary = fleet.copies(policy=WAIT, namespaceSelector=CANARY)
+    fleet.start(fleet.copies(namespaceNames={"exclude": fleet.spaces[1:]}), canary, rollout={"canary": CANARY})
+    fleet.rotate("1")
+    fleet.becomes("0:0 1:1")
+    shows(stage, fleet.parent, "Progressing", "is not ready after its restart")
+    stage.api.merge_patch(fleet.workloads[1], {"spec": {"template": {"metadata": {"annotations": None}}}}).expect(200)
+    report(stage, fleet.spaces[1])
+    later(manager, minutes=11)
+    shows(stage, fleet.parent, "RolloutHalted", "rolled back")
+    assert fleet.state() == "0:0 1:2"
+    fleet.annotate("1")
+    fleet.becomes("1:1 1:2")
+    later(manager, seconds=1)
+    stage.ready(fleet.parent)
+
+
+@pytest.mark.e2e
+def test_a_conflict_in_a_namespace_without_wait_stops_no_other(stage):
+    stage.manager()
+    fleet = Rotation(stage, 3)
+    stage.create(ref("v1", "Secret", "db", fleet.spaces[0]) | {"stringData": {"password": "mine"}})
+    groups = fleet.copies(namespaceNames={"exclude": fleet.spaces[2:]}), fleet.copies(policy=WAIT, namespaceSelector=CANARY)
+    rollout = {"canary": CANARY, "batchSize": 1}
+    fleet.parent = stage.global_resource("app", *groups, tenantSelector={"matchLabels": {"of": stage.mark}}, rollout=rollout)
+    fleet.reaches(phase="Complete")
+    shows(stage, fleet.parent, "Failed", "Foreign")
+    assert fleet.state() == "mine:0 0:0 0:0"
+
+
+@pytest.mark.e2e
 def test_a_paused_deployment_is_reported_and_not_awaited(stage):
     manager, fleet = stage.manager(), Rotation(stage, 1)
     stage.api.merge_patch(fleet.workloads[0], {"spec": {"paused": True}}).expect(200)
