@@ -37,8 +37,9 @@ def is_pattern(text: str) -> bool:
     return re.fullmatch(r"([-a-z0-9*?]|\[!?[-a-z0-9]+\])+", text) is not None
 
 
-def with_namespaces(earlier: Manifest | None, flags: NamespaceFlags, title: str) -> Manifest:
-    """The group of the parent `title` with these flags. Raises Invalid for a flag that would silently have no effect."""
+def with_namespaces(earlier: Manifest | None, flags: NamespaceFlags, name: str) -> Manifest:
+    """The group of the parent `name` with these flags. Raises Invalid for a flag that would silently have no effect."""
+    title = f"GlobalTenantResource {name}"
     group = dict(earlier or {})
     names = group.pop("namespaceNames", None) or {}
     included = () if flags.to_all else tuple(names.get("include") or ())
@@ -47,10 +48,11 @@ def with_namespaces(earlier: Manifest | None, flags: NamespaceFlags, title: str)
 
     lists = {"include": edited(included, flags.patterns), "exclude": edited(names.get("exclude") or (), flags.excluded)}
     if flags.patterns and not lists["include"]:
-        raise Invalid(Reason.INVALID, f"--to leaves {title} no namespace: name another one, or delete the parent")
+        deletion = f"`copyhold delete gtr/{name}`, which deletes all copies"
+        raise Invalid(Reason.INVALID, f"--to leaves {title} no namespace: name another one, or run {deletion}")
     _check_effect(flags, lists["include"], lists["exclude"], title)
 
-    if stated := {name: patterns for name, patterns in lists.items() if patterns}:
+    if stated := {field: patterns for field, patterns in lists.items() if patterns}:
         group["namespaceNames"] = stated
     if flags.to_all:
         group.pop("namespaceSelector", None)

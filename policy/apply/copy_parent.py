@@ -107,7 +107,7 @@ def copy_parent(request: CopyRequest, live: Parent | None = None, *, replaces: b
             group, canaries = found
 
     title = f"{KIND.kind} {request.parent_name}"
-    group = _group(request, with_namespaces(group, request.namespaces, title))
+    group = _group(request, with_namespaces(group, request.namespaces, request.parent_name))
     spec |= {"serviceAccount": {"name": account.name, "namespace": account.namespace}}
     manifest = {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": {"name": request.parent_name}}
     manifest["spec"] = with_canaries(spec, group, canaries, request.canaries, title)

@@ -214,8 +214,8 @@ def test_a_deleted_prune_role_can_be_ended_while_its_parent_stays(stage, remedy)
         for each in (each for each in printed if each not in waiting):
             stage.api.apply(each, manager="kubectl").expect(200, 201)
     else:
-        for each in waiting:
-            stage.api.merge_patch(each, {"metadata": {"finalizers": None}}).expect(200)
+        for each in waiting:  # without its role, the controller may release the binding first
+            stage.api.merge_patch(each, {"metadata": {"finalizers": None}}).expect(200, 404)
     ends(stage, manager, *waiting)
     eventually(lambda: "RoleDeletionPending" not in str(stage.read(parent)["status"]))
 

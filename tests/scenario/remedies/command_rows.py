@@ -406,6 +406,11 @@ COMMAND_ROWS = {
         then(source, lambda scene: install_restarter(scene.admin)),
         {"add --restart, or": add("--restart"), "end the canary with --canary": add("--canary {a}-")},
     ),
+    "copy to no namespace": row(
+        "{copy} --to {a}-",
+        then(source, run("{copy} --to {a}")),
+        {"name another one, or run": add("--to {b}"), "`copyhold delete gtr/": then(delete_advised, run("{copy} --to {b}"))},
+    ),
     "copy to an excluded namespace": row(
         "{copy} --to {b}",
         then(source, run("{copy} --to {a} --except {b}")),

@@ -17,6 +17,7 @@ pytestmark = pytest.mark.e2e
 VELERO_FLAGS = {"--from-backup", "--include-namespaces", "--include-resources", "--selector", "--existing-resource-policy"}
 
 OTHER_FLAGS = {
+    "--previous",
     "--overwrite",
     "--cascade",
     "--field-selector",
