@@ -96,6 +96,7 @@ def _share(state: ParentState) -> Share:
         blocked,
         revocations=_revocations(state),
         overridden=overridden,
+        drift={str(difference): count for difference, count in state.drift.counts.items()} if state.drift else {},
     )
     if "rollout" not in state.parent.status:
         return share

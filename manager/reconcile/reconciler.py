@@ -9,6 +9,7 @@ from apis.reasons import Reason
 from manager.reconcile.applying.apply import retry
 from manager.reconcile.applying.health import poll_delay
 from manager.reconcile.context import ReconcileContext, Result
+from manager.reconcile.drift import compare_if_due
 from manager.reconcile.hooks import NATIVE, Hooks
 from manager.reconcile.interruption import Interruption
 from manager.reconcile.loop import Loop
@@ -76,12 +77,15 @@ async def _reconcile(ctx: ReconcileContext, state: ParentState, units: Units, ho
     if units is None or not state.is_covered:
         await record_choices(ctx, state)
 
+    if parent.deleting or not parent.cordoned:
+        state.drift = None
     if parent.deleting:
         state.note_answered()
         return await finalize(ctx, state, hooks, partial(save_status, ctx, state, hooks))
     if parent.cordoned:
         state.note_completed()
         result = await report_cordoned_access(ctx, state)
+        result.merge(await compare_if_due(ctx, state))
         state.note_answered()
         await save_status(ctx, state, hooks, cordoned=True)
         return result

@@ -18,6 +18,7 @@ from manager.reconcile.rollouts.survey import Survey
 from manager.reconcile.storage.inventory import Inventory
 from manager.reconcile.storage.packed import packed
 from policy.health.rules import Health
+from policy.plan.drift import Drift
 from policy.plan.messages.hints import ScopeHints
 from policy.plan.order import Plan
 from policy.plan.ownership.returning import MAX_ORPHANS
@@ -102,6 +103,7 @@ class ParentState:
     access_waves: AccessWaves | None = None  # while a dependency blocks a rollout
     orphans: list[str] = field(default_factory=list)  # `status.orphans`
     request: RequestState = field(default_factory=RequestState)
+    drift: Drift | None = None  # while the parent is cordoned
 
     def __post_init__(self) -> None:
         self.records = indexed(self.records)

@@ -66,6 +66,7 @@ class Share:
     revocations: Mapping[tuple[str, str], int] = field(default_factory=dict)  # the number of bindings, by subject and reason
     wave_deadline: float | None = None  # a Unix time
     overridden: int = 0  # the number of targets
+    drift: Mapping[str, int] = field(default_factory=dict)  # the targets of a cordoned parent, by how they differ
 
 
 class _Parents(Collector):
@@ -94,19 +95,24 @@ class _Parents(Collector):
             "Bindings in which a user or a group keeps withdrawn access",
             labels=[*labels, "subject", "reason"],
         )
+        drift = GaugeMetricFamily(
+            "copyhold_drifted_targets", "Targets that a cordoned parent would change, by state", labels=[*labels, "state"]
+        )
         for parent, share in self._shares.copy().items():  # a scrape runs in another thread
             names = [kind_word(parent), parent.namespace, parent.name]
             for condition, value in share.conditions.items():
                 conditions.add_metric([*names, condition], float(value))
             for (subject, reason), count in share.revocations.items():
                 revocations.add_metric([*names, subject, reason], count)
+            for state, count in share.drift.items():
+                drift.add_metric([*names, state], count)
             if share.wave_deadline is not None:
                 deadlines.add_metric(names, share.wave_deadline)
             if share.rollout is not None:
                 halted.add_metric(names, float(share.halted))
                 for state, count in share.rollout.items():
                     namespaces.add_metric([*names, state], count)
-        yield from (conditions, namespaces, halted, deadlines, revocations)
+        yield from (conditions, namespaces, halted, deadlines, revocations, drift)
 
 
 def _limit_subjects(revocations: Mapping[tuple[str, str], int]) -> dict[tuple[str, str], int]:

@@ -121,15 +121,18 @@ def _edited_at(parent: Parent) -> datetime:
 
 
 def _cordon(parent: Parent, targets: ListedTargets) -> Finding:
-    conditions = (each for each in parent.status["conditions"] if each["type"] == Reason.CORDONED)
+    conditions = {each["type"]: each for each in parent.status["conditions"]}
+    drift = conditions.get(Reason.DRIFTED, {})
+    drifted = " Its targets have drifted." if drift.get("status") == "True" else ""
     return Finding(
         subject=parent,
         urgency=Urgency.NOTE,
         reason=Reason.CORDONED,
-        summary="It is cordoned, so nothing is applied or pruned.",
+        summary=f"It is cordoned, so nothing is applied or pruned.{drifted}",
+        detail=drift.get("message", ""),
         remedy="Review the waiting changes, and then set spec.cordoned to false.",
         command=f"copyhold plan {parent.argument}",
-        since=changed_at(next(conditions, {})),
+        since=changed_at(conditions.get(Reason.CORDONED, {})),
         places=targets.everywhere(),
     )
 

@@ -42,6 +42,7 @@ async def save_status(
         now=format_time(ctx.clock.now()),
         hold=hold,
         cordoned=cordoned,
+        drift=state.drift,
         working=working,
         problems=tuple(last.all_problems()),
         identity=last.identity,

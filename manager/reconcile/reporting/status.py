@@ -18,6 +18,7 @@ from policy.health.rules import is_awaited
 from policy.kube.conditions import condition as told_so
 from policy.kube.conditions import cut, ready_of
 from policy.plan.dependencies import only_items_fail, satisfies_dependents
+from policy.plan.drift import Drift
 from policy.plan.messages.failures import (
     ItemFailure,
     counted,
@@ -60,6 +61,7 @@ class StatusInput:
     now: str
     hold: Problem | None = None  # the problem that blocks the whole parent
     cordoned: bool = False
+    drift: Drift | None = None
     working: bool = False
     problems: Sequence[UnitProblem] = ()
     identity: Identity | None = None
@@ -181,6 +183,7 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
         ("Stalled", _condition_status(stalled is not None), stall_reason, stall_message),
         ("Cordoned", *cordon),
     ]
+    rows += [(str(Reason.DRIFTED), *status_input.drift.condition)] if status_input.drift else []
     rows += [(str(word), "True", word, text) for word, text in warnings.items()]
     return [condition(status_input, known.get(row[0]), *row) for row in rows]
 
