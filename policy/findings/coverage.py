@@ -11,7 +11,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import Record
 from apis.values import value_class
-from policy.findings.exclusions import group_exclusions, scope_exclusion
+from policy.findings.exclusions import group_exclusions, item_rules, scope_exclusion
 from policy.findings.finding import UNREADABLE
 from policy.findings.places import ListedTargets, namespaces_of
 from policy.kube.conditions import ready_of
@@ -97,12 +97,18 @@ def _coverage(parent: Parent, targets: ListedTargets, namespace: str, world: Ten
         remaining = f"it still has {counted(len(here), 'target')} here" if here else ""
         return Coverage(parent, Service.NOT_SELECTED, "; ".join(filter(None, (outside, remaining))), excluded)
 
-    found = _of_selected(parent, intent, namespace, world, targets, here)
+    found = _of_selected(parent, intent, namespace, world, targets, here, item_rules(intent, [group for group, _ in excluded]))
     return replace(found, excluded=excluded)
 
 
 def _of_selected(
-    parent: Parent, intent: Intent, namespace: str, world: Tenancy, targets: ListedTargets, here: Sequence[Record]
+    parent: Parent,
+    intent: Intent,
+    namespace: str,
+    world: Tenancy,
+    targets: ListedTargets,
+    here: Sequence[Record],
+    rules: Sequence[str],
 ) -> Coverage:
     unit = {ScopeKind.NONE: "", ScopeKind.TENANT: world.owner.get(namespace, "")}.get(intent.scope.kind, namespace)
     obstacle = _parent_obstacle(parent) or _target_obstacle(here) or _unit_obstacle(parent, unit)
@@ -114,6 +120,8 @@ def _of_selected(
         return Coverage(parent, Service.UNKNOWN, "its status does not list all its targets", needs_inventory=True)
     if here:
         return Coverage(parent, Service.SERVED, targets=tuple(sorted(record.key for record in here)))
+    if is_selected and rules and ready_of(parent.status).get("status") == "True":
+        return Coverage(parent, Service.NOT_SELECTED, "; ".join(rules))
     if is_selected:
         last = ready_of(parent.status)["message"]
         return Coverage(parent, Service.HELD_BACK, f"it selects the namespace, but has no target in it; its last result: {last}")

@@ -1,9 +1,10 @@
-"""Says why the scope or a group of a parent does not select a namespace. `policy.tenancy` decides that."""
+"""Says why the scope or a group of a parent does not select a namespace or a source."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from fnmatch import fnmatchcase
 
-from apis.intent import Group, Intent, ScopeKind
+from apis.intent import Group, Intent, Query, ScopeKind
+from apis.meta import Key, Manifest, Ref, split_api_version
 from apis.selector import Requirement, Selector
 from policy.plan.messages.failures import some
 from policy.tenancy import WITH_TENANTS, Tenancy, exact_names, how_to_join, labels_of, needs_exact_name, terminating
@@ -51,6 +52,37 @@ def group_exclusions(intent: Intent, world: Tenancy, namespace: str) -> Iterator
         )
         if cause:
             yield group, cause
+
+
+def item_rules(intent: Intent, excluded: Collection[Group]) -> list[str]:
+    """Why the other groups have no target in a namespace, if `forEach` or `where` decides that for all of them."""
+    groups = ((group.place or f"spec.resources[{at}]", group) for at, group in enumerate(intent.groups) if group not in excluded)
+    rules = [_item_rule(place, group) for place, group in groups]
+    return rules if all(rules) else []
+
+
+def _item_rule(place: str, group: Group) -> str:
+    if (query := group.for_each) is not None:
+        labels = f" with {query.selector}" if query.selector and query.selector.requirements else ""
+        where = f" for which `{query.where}` is true" if query.where else ""
+        return f"{place}.forEach needs a {query.kind}{labels}{where}, and no such item renders a target here"
+    if group.copies and not (group.targets or group.template) and all(query.where for query in group.copies):
+        return f"{place}.namespacedItems has no source for which `{group.copies[0].where}` is true here"
+    return ""
+
+
+def selected_sources(intent: Intent, key: Key) -> Iterator[tuple[str, Query]]:
+    """The selectors that could copy an object with this kind and name, with their fields."""
+    for index, group in enumerate(intent.groups):
+        for at, query in enumerate(group.copies):
+            is_of_kind = (split_api_version(query.api_version)[0], query.kind) == key[:2]
+            if is_of_kind and query.selector is not None and not (query.name or query.copy_name):
+                yield f"{group.place or f'spec.resources[{index}]'}.namespacedItems[{at}].selector", query
+
+
+def source_exclusion(field: str, query: Query, source: Manifest) -> str:
+    """Why a selector does not choose an existing object. Empty if it does."""
+    return _mismatch(field, query.selector, str(Ref.of(source).key), labels_of(source))
 
 
 def _name_mismatch(field: str, group: Group, namespace: str) -> str:

@@ -165,3 +165,18 @@ def test_the_page_of_a_namespace_names_the_selector(stage, server):
         page = " ".join(re.sub("<[^>]*>", " ", console.signed_in(user).get(f"/namespaces/{shop}").text).split())
     cause = f"spec.resources[0].namespaceSelector needs {stage.mark}=prod, and the namespace has {stage.mark}=prd"
     assert f"{parent['metadata']['name']} GlobalTenantResource {cause} not selected" in page
+
+
+@pytest.mark.e2e
+def test_a_source_without_the_label_of_the_selector_is_named(stage, platform):
+    stage.manager()
+    shop, source = stage.namespace("shop"), ref("v1", "Secret", "registry", stage.home)
+    source["metadata"]["labels"] = {"share": "al"}
+    stage.create(source)
+    query = {"apiVersion": "v1", "kind": "Secret", "namespace": stage.home, "selector": {"matchLabels": {"share": "all"}}}
+    copies = group(namespacedItems=[query], namespaceNames={"include": [shop]})
+    stage.ready(parent := stage.global_resource("shared", copies, scope="AllNamespaces"))
+    output = platform(f"explain secret/registry -n {shop}", 1)
+    assert f"{parent['metadata']['name']} does not select the source" in output
+    assert f"selector needs share=all, and Secret {stage.home}/registry has share=al" in output
+    assert "correct the name" not in output

@@ -6,13 +6,14 @@ Secret values are shown as digests.
 """
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
 from apis.copyhold.globaltenantresource import KIND as GLOBAL
 from apis.kind import Parent
 from apis.meta import Key, Manifest
-from apis.problems import Gone, Invalid, Problem
+from apis.problems import Forbidden, Gone, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
 from apis.values import value_class
@@ -31,6 +32,7 @@ from manager.kube.restmapper import the_one
 from manager.reconcile.planning.plan_context import PlanRequest, frozen_units
 from policy.findings.absence import absence
 from policy.findings.coverage import Coverage, Service, coverage
+from policy.findings.exclusions import selected_sources, source_exclusion
 from policy.overview.unlocking import unlocking_options
 from policy.plan.producers.causes import PARENT_DELETION, Cause, causes, withdrawn
 from policy.ssa.fields import Holder, Path, at, holders, steps
@@ -221,7 +223,22 @@ class _Explainer:
             return f"{parent} cannot be rendered, so it may have the object: {claim.problem}"
         if is_selected and claim.is_unchecked:
             return f"{parent}: {claim.notes[0]}"
+        if is_selected and (cause := await self._unselected_source(parent)):
+            return f"{parent} does not select the source: {cause}"
         return absence(self.key, found, (await self.inventory.of(parent)).values()) if found else ""
+
+    async def _unselected_source(self, parent: Parent) -> str:
+        """Why a selector leaves out the object that would be the source. Empty if the user cannot read such an object."""
+        for field, query in selected_sources(parent.intent(), self.key):
+            namespace = query.namespace or parent.namespace
+            if namespace not in self.cache.namespaces:  # a template chooses it
+                continue
+            with suppress(Forbidden):  # the labels of a source are not for this user
+                resource = await self.planner.reader.resource(query.api_version, query.kind)
+                source = await self.planner.reader.get(resource, namespace, self.key.name, metadata=True)
+                if source is not None and (cause := source_exclusion(field, query, source)):
+                    return cause
+        return ""
 
     async def _coverage(self, parent: Parent) -> Coverage | None:
         """None if the object has no namespace, or that is unknown."""

@@ -29,6 +29,7 @@ WORLD = tenancy(
 )
 PROD = {"namespaceSelector": {"matchLabels": {"stage": "prod"}}}
 HERE, ELSEWHERE = items("shop", shop="Succeeded"), items("mill", mill="Succeeded")
+OPTED_IN = {"apiVersion": "v1", "kind": "Secret", "where": "item.on"}
 LARGE = {"records": {"count": 9}}
 
 
@@ -71,6 +72,9 @@ CASES = {
     "a template": (parent(conditions=[BROKEN], renderFailures=[{"units": ["shop"], "message": "no key"}]), "held back", "no key"),
     "a later wave": (parent(rollout={"pending": ["shop"]}, processedItems=HERE), "held back", "later wave"),
     "no source": (parent(processedItems=ELSEWHERE), "held back", "has no target in it; its last result: why"),
+    "no item": (parent({"forEach": OPTED_IN}, processedItems=ELSEWHERE), "not selected", "a Secret for which `item.on` is true"),
+    "no item, and no source": (parent({"forEach": OPTED_IN}, {}, processedItems=ELSEWHERE), "held back", "has no target in it"),
+    "no item yet": (parent({"forEach": OPTED_IN}, conditions=["Ready Unknown Progressing"]), "held back", "has no target in it"),
     "large": (parent(**LARGE), "unknown", "does not list all"),
     "an unreadable status": (parent(rollout={"phase": "Later"}), "unknown", "its status cannot be read"),
     "an invalid spec": (parent(spec={"scope": "Galaxy"}), "unknown", "its spec is not valid"),
