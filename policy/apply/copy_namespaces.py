@@ -48,8 +48,8 @@ def with_namespaces(earlier: Manifest | None, flags: NamespaceFlags, name: str) 
 
     lists = {"include": edited(included, flags.patterns), "exclude": edited(names.get("exclude") or (), flags.excluded)}
     if flags.patterns and not lists["include"]:
-        deletion = f"`copyhold delete gtr/{name}`, which deletes all copies"
-        raise Invalid(Reason.INVALID, f"--to leaves {title} no namespace: name another one, or run {deletion}")
+        remedy = f"name another one, or delete all copies with `copyhold delete gtr/{name}`"
+        raise Invalid(Reason.INVALID, f"--to leaves {title} no namespace: {remedy}")
     _check_effect(flags, lists["include"], lists["exclude"], title)
 
     if stated := {field: patterns for field, patterns in lists.items() if patterns}:

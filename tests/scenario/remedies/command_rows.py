@@ -409,7 +409,12 @@ COMMAND_ROWS = {
     "copy to no namespace": row(
         "{copy} --to {a}-",
         then(source, run("{copy} --to {a}")),
-        {"name another one, or run": add("--to {b}"), "`copyhold delete gtr/": then(delete_advised, run("{copy} --to {b}"))},
+        {
+            "name another one, or": add("--to {b}"),
+            "delete all copies with `copyhold delete gtr/": then(
+                lambda scene: scene.run_advised("delete", "--yes"), run("{copy} --to {b}")
+            ),
+        },
     ),
     "copy to an excluded namespace": row(
         "{copy} --to {b}",
