@@ -70,6 +70,12 @@ def outcome_of(parent: Parent) -> Outcome:
     return Outcome(State.FAILED, message, needs_tenant=reason == Reason.NO_TENANT)
 
 
+def cordoned_outcome(parent: Parent) -> Outcome:
+    """The outcome of a cordoned parent, after the result of its comparison."""
+    drift = [each["message"] for each in parent.status.get("conditions") or () if each["type"] == Reason.DRIFTED]
+    return Outcome(CORDONED.state, "; ".join([*drift, CORDONED.message]))
+
+
 class Request(NamedTuple):
     """A request to reconcile. `earlier` is the token that the status had when it was sent."""
 

@@ -35,7 +35,7 @@ class Restart(NamedTuple):
     digest: str = ""  # of the applied data
     stage: Stage = Stage.DONE
     version: str = ""  # until it is done: the resourceVersion of the target, which the workloads get as an annotation
-    witnesses: str = ""  # while it is awaited: how many workloads began to replace their Pods
+    witnesses: str = ""  # until its wave has passed: how many workloads began to replace their Pods
 
     @classmethod
     def of(cls, record: Record | None) -> "Restart":
@@ -75,7 +75,8 @@ def with_restart(desired: Desired, before: Record | None, record: Record, versio
     restart = Restart.of(before)
     if record.reason is Reason.SUCCEEDED and record.payload == desired.digest and version:
         if causes_restart(desired, before):
-            due = replace(record, restart=str(Restart(data_digest(desired), Stage.DUE, version)))
+            unproven = restart.witnesses if before is not None and not before.ok else ""  # or a second bad value would pass
+            due = replace(record, restart=str(Restart(data_digest(desired), Stage.DUE, version, unproven)))
             return unfinished(due, "its workloads are not restarted yet", waits=desired.policy.wait)
         restart = restart._replace(digest=data_digest(desired))
 
@@ -90,11 +91,11 @@ def unfinished(record: Record, message: str, *, waits: bool) -> Record:
     return replace(record, ok=not waits, reason=reason, message=cut(message, MESSAGE_LIMIT))
 
 
-def after_restart(record: Record, users: Sequence[Manifest], *, waits: bool, is_in_wave: bool) -> Record:
+def after_restart(record: Record, users: Sequence[Manifest], *, waits: bool, is_in_wave: bool, others_wait: bool) -> Record:
     """The record of an applied target whose labelled `users` are all patched. Their health counts until their wave has passed."""
     restart = Restart.of(record)
     testing = sum(tests_data(each, record.key, restart.version) for each in users)
-    witnesses = testing if restart.stage is Stage.DUE else int(restart.witnesses or 0)
+    witnesses = max(testing if restart.stage is Stage.DUE else 0, int(restart.witnesses or 0))
     awaited = replace(record, restart=str(restart._replace(stage=Stage.AWAITED, witnesses=str(witnesses))))
 
     judged = ((each, judge(Ref.of(each).key, each)) for each in users if waits and not never_rolls(each))
@@ -103,7 +104,7 @@ def after_restart(record: Record, users: Sequence[Manifest], *, waits: bool, is_
         others = f" ({len(unready) - 1} more of its workloads are not ready)" if unready[1:] else ""
         message = cut(f"{_cause(workload, health, record.key)}{others}", MESSAGE_LIMIT)
         return replace(awaited, ok=False, reason=health.reason, message=message)
-    if waits and is_in_wave and testing < witnesses:  # its team may have reacted to a failure, which must not pass the wave
+    if waits and is_in_wave and others_wait and testing < witnesses:  # its team may have reacted to a failure
         cause = f"{witnesses - testing} of its restarted workloads were rolled back, paused, scaled to zero or removed"
         return unfinished(awaited, f"{cause}, so the new data is not tested: revert it, or start them again", waits=True)
 

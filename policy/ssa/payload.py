@@ -140,6 +140,11 @@ class Desired:
         return all(".namespacedItems[" in source for source in self.sources)
 
     @property
+    def is_own_item(self) -> bool:
+        """Whether it adds fields to the item of `forEach` for which it is rendered."""
+        return bool(self.item) and self.item == str(self.key)
+
+    @property
     def is_in_cycle(self) -> bool:
         """Whether its sources have fields that were merged from its group's output, while that group does not read it."""
         reader = self.as_source.place if self.as_source else ""

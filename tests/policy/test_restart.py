@@ -91,7 +91,7 @@ HEALTHY = workload("StatefulSet", replicas=0, status={"observedGeneration": 2})
     ],
 )
 def test_the_workloads_count_only_with_wait_and_until_their_wave_has_passed(users, waits, is_in_wave, expected):
-    record = after_restart(replace(APPLIED, restart="abc:due:7"), users, waits=waits, is_in_wave=is_in_wave)
+    record = after_restart(replace(APPLIED, restart="abc:due:7"), users, waits=waits, is_in_wave=is_in_wave, others_wait=True)
     assert (record.ok, record.reason, Restart.of(record)[:2]) == (*expected[:2], ("abc", expected[2]))
 
 
@@ -114,6 +114,7 @@ def restarted(version="7", **spec):
     ],
 )
 def test_a_canary_does_not_pass_because_its_team_has_stopped_the_restart(users, passes):
-    awaited = after_restart(replace(APPLIED, restart="abc:due:7"), [restarted()], waits=True, is_in_wave=True)
-    assert after_restart(awaited, users, waits=True, is_in_wave=True).ok == passes
-    assert after_restart(awaited, users, waits=True, is_in_wave=False).ok
+    awaited = after_restart(replace(APPLIED, restart="abc:due:7"), [restarted()], waits=True, is_in_wave=True, others_wait=True)
+    assert after_restart(awaited, users, waits=True, is_in_wave=True, others_wait=True).ok == passes
+    assert after_restart(awaited, users, waits=True, is_in_wave=False, others_wait=True).ok
+    assert after_restart(awaited, users, waits=True, is_in_wave=True, others_wait=False).ok

@@ -123,11 +123,25 @@ def test_a_parent_that_states_the_name_does_not_remove_a_generated_value(stage):
 
 @pytest.mark.e2e
 def test_a_group_merges_into_its_own_item_although_another_parent_protects_it(stage):
-    stage.manager(patience=0)
+    manager = stage.manager(patience=0)
     teams = Teams(stage, "item")
     stage.ready(teams.create("baseline"))
     labelled = ref(*POLICIES.values(), "{{ item.metadata.name }}")
     labelled["metadata"]["labels"] = {"seen": "true"}
-    teams.groups["labels"] = group(labelled, forEach=POLICIES, policy={"creation": "Merge", "protect": False})
+    teams.groups["labels"] = group(
+        labelled, forEach=POLICIES, policy={"creation": "Merge", "protect": False, "condition": "object != null"}
+    )
     stage.ready(teams.create("labels"))
+    manager.idle()
     assert stage.read(teams.target)["metadata"]["labels"]["seen"] == "true"
+
+
+@pytest.mark.e2e
+def test_an_item_adds_nothing_to_an_object_that_another_parent_has_adopted_and_protects(stage):
+    stage.manager(patience=0)
+    teams = Teams(stage, "item")
+    stage.create(teams.target)
+    teams.groups = {word: each | {"policy": {"creation": "Merge"}} for word, each in teams.groups.items()}
+    stage.ready(teams.create("baseline"))
+    shows(stage, teams.create("copies"), "Failed", "is never shared")
+    assert stage.read(teams.target)["spec"] == CLOSED

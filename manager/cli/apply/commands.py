@@ -91,7 +91,8 @@ def reconcile(name: str, **given: Any) -> int:
     """Reconcile a TenantResource or GlobalTenantResource now, and wait for the result.
 
     The controller reads the current sources, namespaces and Tenants, and retries what has failed. It rewrites no unchanged
-    object, and does not promote or resume a rollout. You need the permissions to get and to patch the resource.
+    object, and does not promote or resume a rollout. A cordoned resource only reports its drift.
+    You need the permissions to get and to patch the resource.
 
     \b
     Examples:

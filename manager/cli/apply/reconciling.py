@@ -8,7 +8,7 @@ from manager.cli.apply.options import Options
 from manager.cli.apply.output import exit_code, say_next_step, show_outcome
 from manager.client.apply.following import reconcile
 from policy.agenda.requests import gets_answers, takes_requests
-from policy.apply.progress import CORDONED, State
+from policy.apply.progress import State, cordoned_outcome
 
 
 async def reconcile_parent(name: str, options: Options) -> int:
@@ -22,10 +22,9 @@ async def reconcile_parent(name: str, options: Options) -> int:
             raise Gone(f"{named} does not exist: check the name with `kubectl get {named.kind.crd_name} -A`")
         _check_controller(parent)
 
-        if parent.cordoned and not parent.deleting:
-            outcome = CORDONED
-        else:
-            (outcome,) = await reconcile(session, [parent], options.timeout, show_outcome)
+        (outcome,) = await reconcile(session, [parent], options.timeout, show_outcome)
+        if parent.cordoned and not parent.deleting and outcome.state not in (State.UNOBSERVED, State.DELETED):
+            outcome = cordoned_outcome(await session.read(parent) or parent)
         goal = State.DELETED if parent.deleting else State.READY
         show_outcome(parent, outcome)
         if outcome.state not in (goal, State.DELETED):

@@ -112,8 +112,13 @@ class Restarts:
             if refused := next((problem for _, problem in users if problem and key in versions), None):
                 failures.append(self._failed(target, refused))
                 continue
-            is_in_wave = self._is_in_wave(target.applied)
-            record = after_restart(target.applied, [each for each, _ in users], waits=target.waits, is_in_wave=is_in_wave)
+            record = after_restart(
+                target.applied,
+                [each for each, _ in users],
+                waits=target.waits,
+                is_in_wave=self._is_in_wave(target.applied),
+                others_wait=bool(self._state.rollout and self._state.rollout.progress.pending),
+            )
             self._put(target, record)
             if Restart.of(record).stage is Stage.AWAITED:
                 age = (self._ctx.clock.now() - parse_time(record.last_apply)).total_seconds()

@@ -51,6 +51,6 @@ async def with_creators(plan_ctx: PlanContext, parent: Parent, item: Item) -> It
         if other is None or plan_ctx.records_of is None or other.kind.sharing_group != parent.kind.sharing_group:
             continue
         record = (await plan_ctx.records_of(other)).get(item.key)
-        if record is not None and (record.created or record.pending):
+        if record is not None and (record.pending or (record.created if hold.mark == "created" else record.uid)):
             item = with_creator(item, parent, hold, other, record)
     return item

@@ -46,15 +46,14 @@ def creators_to_check(item: Item, parent: Parent) -> list[Holding]:
     is_settled = item.live.held_by(parent.manager) is not None and not desired.selected
     if is_settled or desired.own_unit:
         return []
-    creators = [hold for hold in item.kept_by if hold.mark == "created"]
     if desired.policy.creation is not Creation.MERGE:
-        return creators
-    is_checked = desired.selected and desired.item != str(item.key)
-    return [hold for hold in creators if is_checked and hold.protects and hold.protection != Protection.FIELDS]
+        return [hold for hold in item.kept_by if hold.mark == "created"]
+    is_checked = desired.selected and not desired.is_own_item
+    return [hold for hold in item.kept_by if is_checked and hold.protects and hold.protection != Protection.FIELDS]
 
 
 def with_creator(item: Item, parent: Parent, hold: Holding, creator: Parent, record: Record) -> Item:
-    """The item, given the record of another parent that has created the object."""
+    """The item, given the record of another parent that has created or adopted the object."""
     assert item.desired is not None  # noqa: S101 - see `creators_to_check`
     assert item.live is not None  # noqa: S101
     if not item.desired.selected and not record.selected:

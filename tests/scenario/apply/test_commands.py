@@ -377,3 +377,14 @@ def test_reconcile_names_what_it_cannot_reconcile(stage, admin):
     assert "spec.cordoned" in admin.run(f"reconcile gtr/{stage.name('app')}", code=3)
     assert "does not exist" in admin.run("reconcile gtr/missing", code=1)
     assert "takes no request" in admin.run("reconcile globalresourcepermittemplate/a", code=1)
+
+
+def test_reconcile_makes_a_cordoned_parent_compare(stage, admin):
+    shop = stage.namespace("shop")
+    manager = stage.manager()
+    parent = parent_of(stage, shop, config_map("a"), policy={"protect": False})
+    admin.run("apply --yes", parent)
+    admin.run("apply --yes", parent | {"spec": parent["spec"] | {"cordoned": True}}, code=3)
+    stage.api.delete(config_map("a", namespace=shop)).expect(200)
+    manager.idle()
+    assert f"1 target missing (ConfigMap {shop}/a)" in admin.run(f"reconcile gtr/{parent['metadata']['name']}", code=3)

@@ -122,6 +122,23 @@ def test_a_rollback_in_the_canary_halts_the_rollout_until_it_is_resumed(stage):
 
 
 @pytest.mark.e2e
+def test_a_second_bad_value_stops_although_the_team_has_deleted_the_failing_workload(stage):
+    manager, fleet = stage.manager(), Rotation(stage, 2)
+    canary = fleet.copies(policy=WAIT, namespaceSelector=CANARY)
+    fleet.start(fleet.copies(namespaceNames={"exclude": fleet.spaces[1:]}), canary, rollout={"canary": CANARY})
+    fleet.rotate("bad")
+    shows(stage, fleet.parent, "Progressing", "is not ready after its restart")
+    stage.api.delete(fleet.workloads[1]).expect(200)
+    fleet.rotate("worse")
+    stage.becomes(ref("v1", "Secret", "db", fleet.spaces[1]), lambda live: live["data"] == stage.read(fleet.source)["data"])
+    later(manager, minutes=11)
+    shows(stage, fleet.parent, "RolloutHalted", "or removed")
+    fleet.rotate("0")
+    stage.ready(fleet.parent)
+    assert stage.read(fleet.workloads[0])["metadata"]["generation"] == 1
+
+
+@pytest.mark.e2e
 def test_a_conflict_in_a_namespace_without_wait_stops_no_other(stage):
     stage.manager()
     fleet = Rotation(stage, 3)
