@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.api import ref
-from tests.support.ownership import holders, manager_of
+from tests.support.ownership import hold_of, holders, manager_of
 from tests.support.stage import group
 from tests.support.workloads import shows
 
@@ -131,9 +131,10 @@ def test_a_group_merges_into_its_own_item_although_another_parent_protects_it(st
     teams.groups["labels"] = group(
         labelled, forEach=POLICIES, policy={"creation": "Merge", "protect": False, "condition": "object != null"}
     )
-    stage.ready(teams.create("labels"))
+    stage.ready(labels := teams.create("labels"))
     manager.idle()
-    assert stage.read(teams.target)["metadata"]["labels"]["seen"] == "true"
+    live = stage.read(teams.target)
+    assert (live["metadata"]["labels"]["seen"], hold_of(live, labels)) == ("true", "adopted")
 
 
 @pytest.mark.e2e

@@ -206,6 +206,8 @@ async def _item(
         item = await _compared(live_reader, item, target, with_edits)
     if not item.managed_by or live is None or live.held_by(parent.manager) is not None:
         return item
+    if target.is_own_item:  # as a creator, the parent would take the item for its own output, and drop it again
+        return item
     offered_by = item.offered_by if parent.traits.has_groups else ()  # an instance adopts the object of any other parent
     creator = await live_reader.creator(target, possibly_joinable(item), offered_by)
     return item if creator is None else item.with_proof(Proof.JOINABLE, creator)
