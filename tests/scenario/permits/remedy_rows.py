@@ -144,7 +144,8 @@ def extended_with_a_changed_role(desk: Desk) -> None:
     permits.bound("alice", "copyhold-permit-requester")
 
     def offer(*verbs: str) -> None:
-        permits.stage.edit(desk.template, resources=[{"targets": [role | {"rules": [rule | {"verbs": list(verbs)}]}]}])
+        added = {"targets": [role | {"rules": [rule | {"verbs": list(verbs)}]}]}
+        permits.stage.edit(desk.template, resources=[*desk.template["spec"]["resources"], added])
         permits.stage.ready(desk.template)
 
     offer("get")
@@ -160,7 +161,7 @@ def extended_with_another_reason(desk: Desk) -> None:
     """A target contains the reason. The follow-up keeps the earlier text, until an edit of the template renders it again."""
     permits = desk.permits
     note = ref("v1", "ConfigMap", "note", permits.home) | {"data": {"reason": "{{ request.reason }}"}}
-    permits.stage.edit(desk.template, resources=[{"targets": [note]}])
+    permits.stage.edit(desk.template, resources=[*desk.template["spec"]["resources"], {"targets": [note]}])
     permits.stage.ready(desk.template)
     first = permits.reaches(permits.approve(permits.asked(desk.template, duration="1h", reason="first")), "Active")
 
@@ -174,7 +175,7 @@ def extended_with_another_reason(desk: Desk) -> None:
 
     kept = extend("kept", "Requested", "--reason second")
     assert kept["spec"]["reason"] == "second"
-    assert kept["status"]["request"]["resources"][0]["targets"][0]["data"] == {"reason": "first"}
+    assert kept["status"]["request"]["resources"][-1]["targets"][0]["data"] == {"reason": "first"}
     permits.stage.edit(desk.template, maxDuration="8h")
     permits.stage.ready(desk.template)
     desk.hears(extend("other", "Failed", "--reason second")["status"]["failure"]["message"])
