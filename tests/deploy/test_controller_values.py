@@ -70,13 +70,13 @@ def test_the_roles_name_exactly_the_admission_policies_of_the_controller(family:
 )
 def test_limited_impersonation_allows_only_the_configured_service_accounts(helm: Helm, values: Manifest, allowed: set) -> None:
     rendered = helm.rendered(values)
-    assert granted(rendered, "impersonate", "serviceaccounts") == {f"{HOME}/copyhold", *allowed}
+    assert granted(rendered, "impersonate", "serviceaccounts") == {f"{HOME}/copyhold", f"{HOME}/copyhold-restarter", *allowed}
     assert granted(rendered, "bind", "clusterroles") == set()
 
 
 @pytest.mark.soak
 def test_impersonation_is_not_limited_by_default(helm: Helm) -> None:
-    assert granted(helm.rendered(), "impersonate", "serviceaccounts") == {"*/*"}
+    assert granted(helm.rendered(), "impersonate", "serviceaccounts") == {"*/*", f"{HOME}/copyhold-restarter"}
 
 
 @pytest.mark.soak
@@ -86,6 +86,7 @@ def test_the_policies_that_confine_the_controller_need_kubernetes_1_30(helm: Hel
     text = helm.said("template", "copyhold", str(CHART), *flags)
     assert ("name: copyhold-controller-webhooks" in text) is policy
     assert ("name: copyhold-controller-targets" in text) is policy
+    assert ("name: copyhold-restarter" in text) is policy
     rendered = [each for each in yaml.safe_load_all(text) if each]
     assert bool(granted(rendered, "patch", "namespaces")) is policy
     assert bool(granted(rendered, "delete", "networkpolicies")) is policy

@@ -23,7 +23,13 @@ def _metrics() -> dict[str, tuple[str, list[str]]]:
     metrics = Metrics()
     metrics.parent(
         Ref(GROUP, "v1alpha1", "TenantResource", "dev", "quota"),
-        Share({"Ready": True}, rollout={"updated": 1}, revocations={("User alice", "Cordoned"): 1}, wave_deadline=1),
+        Share(
+            {"Ready": True},
+            rollout={"updated": 1},
+            revocations={("User alice", "Cordoned"): 1},
+            wave_deadline=1,
+            drift={"missing": 1},
+        ),
     )
     usage = metrics.usage.of(Ref(GROUP, "v1alpha1", "TenantResource", "dev", "quota"))
     usage.requests = usage.render_seconds = usage.source_bytes = 1

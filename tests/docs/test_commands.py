@@ -19,7 +19,7 @@ __all__ = ["environment"]
 
 # tests/node/test_tutorial.py runs the Helm tutorial, which needs a real control plane. test_recipes.py runs the recipes,
 # and test_readme.py the README.
-RUN_ELSEWHERE = ("helm-install.md", "recipes.md", "copy-secret.md", "baseline.md")
+RUN_ELSEWHERE = ("helm-install.md", "recipes.md", "copy-secret.md", "baseline.md", "restart.md")
 RUN = [page for page in PAGES if list(steps(page.read_text())) and page.name not in RUN_ELSEWHERE and page != README]
 
 

@@ -20,7 +20,7 @@ pytestmark = pytest.mark.soak
 
 VERSION, RBAC = "copyhold.dev/v1alpha1", "rbac.authorization.k8s.io/v1"
 ENFORCE = "pod-security.kubernetes.io/enforce"
-GUIDES = ("copy-secret.md", "baseline.md", "emergency-access.md", "exceptions.md")
+GUIDES = ("copy-secret.md", "baseline.md", "emergency-access.md", "exceptions.md", "restart.md")
 
 
 @pytest.mark.parametrize("guide", GUIDES)

@@ -19,8 +19,9 @@ def test_the_recipes_work_on_the_embedded_cluster(environment, tmp_path):
 
 
 @pytest.mark.soak
-def test_the_baseline_guide_works_on_an_empty_cluster(environment, tmp_path):
-    [steps] = sections((DOCS / "guides/baseline.md").read_text(), whole=True)
+@pytest.mark.parametrize("guide", ["baseline.md", "restart.md"])
+def test_a_guide_works_on_an_empty_cluster(environment, tmp_path, guide):
+    [steps] = sections((DOCS / "guides" / guide).read_text(), whole=True)
     with closing(Terminal(tmp_path, environment, tmp_path)) as terminal:
         for step in (Step("copyhold up", (), 0), *steps):
             terminal.run(step)

@@ -13,18 +13,6 @@ PAGE = "".join((DOCS / "guides" / name).read_text() for name in ("copy-secret.md
 
 CLAIMS = r"""
 ```console
-$ kubectl patch deployment cart -n shop -p '{"spec": {"template": {"metadata":
-    {"annotations": {"example.org/settings": "sha256-1818b6d5"}}}}}'
-$ kubectl get deployment cart -n shop \
-    -o jsonpath={.spec.template.metadata.annotations}
-{"example.org/settings":"sha256-4367e589"}
-$ kubectl patch configmap settings -n platform \
-    -p '{"binaryData": {"logo": "/w=="}}'
-$ kubectl get deployment cart -n shop \
-    -o jsonpath={.spec.template.metadata.annotations}
-{"example.org/settings":"sha256-be5f2ddc"}
-```
-```console
 $ kubectl patch deployment web -n shop \
     -p '{"spec": {"template": {"metadata": {"labels": {"tier": "front"}}}}}'
 $ kubectl create pdb team -n shop --selector=tier=front --min-available=2
@@ -62,9 +50,7 @@ $ kubectl create secret generic internal-tls -n platform \
     --from-literal=ca.crt=third-ca
 ```
 """
-"""Checks the prose: the digest after an undo and for `binaryData`, each form of selector in a team's own budget,
-a namespace with both labels or with none, and a missing CA.
-"""
+"""Checks the prose: each form of selector in a team's own budget, a namespace with both labels or with none, and a missing CA."""
 
 APPLICATION = [
     ref("v1", "Namespace", "gateway"),
@@ -94,4 +80,4 @@ def follow_recipes(terminal):
     terminal.run(Step("kubectl wait gtr --all --for=condition=Ready", (), 0))
     terminal.run(Step("kubectl delete gtr --all", (), 0))
     terminal.run(Step("kubectl get secrets,configmaps -A -l copyhold.dev/managed", ("No resources found",), 0))
-    terminal.run(Step("kubectl get deployment/cart -n shop -o name", ("deployment.apps/cart",), 0))
+    terminal.run(Step("kubectl get deployment/web -n shop -o name", ("deployment.apps/web",), 0))
