@@ -195,6 +195,7 @@ class WriteOptions:
     # Set while a v1 instance is unedited since an upgrade. Its dropped keys stay, and a null removes none of these strings.
     kept_values: frozenset[str] | None = field(default=None, compare=False)
     generated: bool = field(default=False, compare=False)  # it has generated values, which a restore may bring back
+    varies: bool = field(default=False, compare=False)  # its group reads the time or random values, so each rendering may differ
     crd_file: bool = False  # a CRD from a chart's `crds/` folder: it is never deleted, and only its creator updates it
     stays: bool = False  # it outlives its instance, so it has `deletion: Orphan` and no reference to `owner`
 

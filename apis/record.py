@@ -72,6 +72,7 @@ class Record:
     scope: str = ""  # the `spec.scope` to which `unit` refers; only for a role, a binding or a Secret
     templated: bool = False  # a CRD that an instance may delete, because it is known not to come from a `crds/` folder
     selected: bool = False  # its name comes from a source selector or an item, so a tenant may have chosen it
+    delayed: bool = False  # with the reason ConditionNotMet: a write is due, and waits for a condition on `now`
     restart: str = ""  # with `policy.restart`: a digest of the data, and the state of its restart (`policy.restart.progress`)
     exclusive: str = ""  # digests of the protected fields of an adopted object that were once the parent's alone
 
@@ -84,6 +85,11 @@ class Record:
     def has_yielded(self) -> bool:
         """Whether the last apply has left fields to an exception. An earlier release has stored only the reason."""
         return self.entry != self.fields or self.reason == Reason.OVERRIDDEN
+
+    @property
+    def is_delayed(self) -> bool:
+        """Whether a change of the target waits for a condition on `now`."""
+        return self.delayed and self.reason == Reason.CONDITION_NOT_MET
 
     @property
     def key(self) -> Key:

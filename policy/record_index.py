@@ -36,7 +36,7 @@ class Tally(NamedTuple):
 class RecordIndex(Tracked[Key, Record]):
     """The records by key. The inventory drains the changed keys when it saves."""
 
-    __slots__ = ("counts", "elsewhere", "failed", "kept", "latest", "notes", "parts", "units", "unjudged")
+    __slots__ = ("counts", "delayed", "elsewhere", "failed", "kept", "latest", "notes", "parts", "units", "unjudged")
 
     def __init__(self, entries: Mapping[Key, Record] | None = None) -> None:
         self.units: dict[str, dict[Key, None]] = {}  # the keys of each unit
@@ -48,6 +48,7 @@ class RecordIndex(Tracked[Key, Record]):
         self.latest = 0  # no change of a record has had a higher number
         self.counts: dict[Tally, int] = {}
         self.unjudged: dict[str, int] = {}  # by kind: the records with UNJUDGED_NOTE
+        self.delayed: dict[Key, int] = {}  # the records with `is_delayed`
         super().__init__(entries)
 
     def __setitem__(self, key: Key, record: Record) -> None:
@@ -84,6 +85,8 @@ class RecordIndex(Tracked[Key, Record]):
         _add(self.counts, tuple.__new__(Tally, tally), step)
         if record.message == UNJUDGED_NOTE:
             _add(self.unjudged, ref.kind, step)
+        if record.is_delayed:
+            _add(self.delayed, key, step)
         if key.namespace != record.unit:
             _add(self.elsewhere.setdefault(key.namespace, {}), record.unit, step)
             if not self.elsewhere[key.namespace]:

@@ -147,6 +147,8 @@ class ProcessedItem(Ruled):
     """Present if sources decide whether the target is rendered: `shared`, or a digest of the inputs outside its namespace."""
     generated: bool | None = None
     """True for a Secret or ConfigMap with a condition. It counts as data, because it may have generated values."""
+    delayed: bool | None = None
+    """True if a change of the target waits for a condition on `now`."""
     selected: bool | None = None
     """True if the name comes from a source selector or an item of `forEach`. Such a target is not shared."""
     restart: str | None = None

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from typing import Any
 
 import orjson
@@ -36,6 +37,7 @@ class CompiledGroup:
     clocked: bool
     literal: str = ""  # the `template` of a group with `engine: none`
     size: int = 0  # the bytes of its targets as JSON
+    varies: bool = False  # a template reads the time or random values
 
 
 def compile_group(group: Tree) -> CompiledGroup:
@@ -76,7 +78,7 @@ def _compile_group(group: Tree) -> CompiledGroup:
     if not plan.clocked:
         for place, used in _templates(plan):
             _reject_clock_names(place, used)
-    return plan
+    return replace(plan, varies=any(jinja.first_clock_name(used.names) for _, used in _templates(plan)))
 
 
 def _templates(plan: CompiledGroup) -> Iterator[tuple[str, CompiledTemplate]]:

@@ -4,6 +4,7 @@ The event loop never renders. Long renders (`manager.render.long_renders`) run o
 """
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from datetime import datetime
 from functools import partial
 from time import monotonic
@@ -105,7 +106,7 @@ class Renderer:
         self._record_metrics(answers, started)
         copier = Copier()
         return [
-            answer if isinstance(answer, Problem) else _add_copies(copier, job, answer)
+            answer if isinstance(answer, Problem) else _add_copies(copier, job, answer, texts.get(id(job)))
             for job, answer in zip(jobs, answers, strict=True)
         ]
 
@@ -302,9 +303,13 @@ def _texts(answer: Manifest) -> ChartTexts:
     )
 
 
-def _add_copies(copier: Copier, job: Job, answer: Manifest) -> list[Document] | Problem:
+def _add_copies(copier: Copier, job: Job, answer: Manifest, gotext: RenderedText | Problem | None) -> list[Document] | Problem:
     documents = copier.complete(job, [_document(item) for item in answer["documents"]])
-    return documents if isinstance(documents, Problem) else Documents(documents, map(tuple, answer["warnings"]))
+    if isinstance(documents, Problem):
+        return documents
+    if answer["varies"] or (isinstance(gotext, RenderedText) and (gotext.uses_time or gotext.uses_random)):
+        documents = [replace(each, write_options=replace(each.write_options, varies=True)) for each in documents]
+    return Documents(documents, map(tuple, answer["warnings"]))
 
 
 def _document(item: Manifest, text: str = "") -> Document:

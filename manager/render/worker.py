@@ -69,7 +69,8 @@ def render(request: Tree, limits: wire.WorkerLimits) -> Iterator[Task]:
         if isinstance(plan, Problem):
             return plan
         warnings = Warnings()
-        return {"documents": render_job(plan, job, inputs, limits, warnings), "warnings": list(warnings.found)}
+        documents = render_job(plan, job, inputs, limits, warnings)
+        return {"documents": documents, "warnings": list(warnings.found), "varies": plan.varies}
 
     return (Task(partial(work, job), request["groups"][job["group"]]["path"]) for job in request["jobs"])
 

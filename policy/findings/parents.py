@@ -28,6 +28,7 @@ _WARNINGS = {
     Reason.TARGETS_MISSING: Urgency.FAILED,
     Reason.PRUNE_BLOCKED: Urgency.WAITING,
     Reason.SOURCE_MISSING: Urgency.NOTE,
+    Reason.CONDITION_NOT_MET: Urgency.NOTE,
     Reason.SOURCE_PENDING: Urgency.NOTE,
     Reason.SOURCE_POLLED: Urgency.NOTE,
     Reason.REPLACEMENT_PENDING: Urgency.NOTE,
@@ -97,6 +98,8 @@ def _warnings(parent: Parent, targets: ListedTargets, now: datetime) -> Iterator
         finding = of_condition(parent, condition, _WARNINGS[reason], kubectl("describe", parent), _places(targets, reason))
         if reason == Reason.PRUNE_BLOCKED:
             finding = replace(finding, command=confirm_command(parent), action=Action.CONFIRM)
+        elif reason == Reason.CONDITION_NOT_MET:
+            finding = replace(finding, command=f"copyhold plan {parent.argument}")
         yield finding
 
 
@@ -111,6 +114,8 @@ def _places(targets: ListedTargets, condition: str) -> Places:
 def _causes(record: Record, condition: str) -> bool:
     if condition == Reason.REVOCATION_PENDING:
         return is_binding(record.key) and not record.ok
+    if condition == Reason.CONDITION_NOT_MET:
+        return record.is_delayed
     return record.reason in (_NEED_CONFIRMATION if condition == Reason.PRUNE_BLOCKED else (condition,))
 
 

@@ -61,6 +61,7 @@ def _item(record: Record, limit: int) -> Manifest:
         original=record.original,
         templated=record.templated,
         selected=record.selected,
+        delayed=record.delayed,
         note=record.note,
         people=record.people,
         payload=record.payload,
@@ -129,6 +130,7 @@ def _record_of(item: Manifest) -> Record:
         original=text("original", False),
         templated=text("templated", False),
         selected=text("selected", False),
+        delayed=text("delayed", False),
         note=intern(text("note", "")),
         people=intern(text("people", "")),
     )

@@ -151,6 +151,7 @@ def _flags(record: Record) -> int:
         | record.original << 9
         | record.templated << 10
         | record.selected << 11
+        | record.delayed << 12
     )
 
 
@@ -185,6 +186,7 @@ def _record(strings: list[str], row: Row, group_id: str, basis: str, item: str) 
         original=bool(flags & 512),
         templated=bool(flags & 1024),
         selected=bool(flags & 2048),
+        delayed=bool(flags & 4096),
     )
 
 

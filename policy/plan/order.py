@@ -126,6 +126,7 @@ def _merge_renderings(several: Sequence[Desired]) -> Desired:
             both.write_options,
             secret=both.write_options.secret or other.write_options.secret,
             ignore=_ignored_by_all(both, other),
+            varies=both.write_options.varies or other.write_options.varies,
         )
         both = replace(
             both,

@@ -18,6 +18,7 @@ from policy.plan.ownership.precedence import locks, sharing_note
 from policy.plan.ownership.provenance import deleted_parents, is_managed
 from policy.plan.ownership.takeovers import takeover_note, was_taken
 from policy.plan.subjects import recorded_people
+from policy.plan.writing.apply_condition import uses_now
 from policy.plan.writing.comparison import OLD_KEYS, keeps_keys, yielding_fields
 from policy.plan.writing.conflicts import TRIED, conflict_basis
 from policy.ssa.ownership import Live
@@ -226,7 +227,7 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
     if decision.reason == Reason.UNCHANGED and _SETTLED(record) == settled and not item.overrides:
         return record  # the usual case in a resync: a copy would cost time, and memory beside the stored record
 
-    placed = replace(record, **dict(zip(_RENDERING, rendered, strict=True)), note=note)
+    placed = replace(record, **dict(zip(_RENDERING, rendered, strict=True)), note=note, delayed=False)
     if record.policy.creation is not policy.creation and decision.reason in (Reason.UNCHANGED, Reason.CONDITION_NOT_MET):
         placed = replace(placed, original=_is_original(decision, desired, live))
     match decision.reason:
@@ -268,7 +269,15 @@ def _after_unmet_condition(decision: Decision, desired: Desired, record: Record,
             record = replace(record, uid=live.uid, fields=mine.fields, created=decision.created)
 
     pending = record.pending and live is None
-    return replace(record, policy=policy, pending=pending, seen="", ok=True, reason=decision.reason, message=decision.message)
+    skipped = replace(record, policy=policy, pending=pending, seen="", ok=True, reason=decision.reason, message=decision.message)
+    return replace(skipped, delayed=True) if _is_delayed(desired, record, live, owner) else skipped
+
+
+def _is_delayed(desired: Desired, record: Record, live: Live | None, owner: Owner) -> bool:
+    """Whether a write is due that time alone can release. A generated value differs without any change."""
+    has_changed = record.payload not in ("", desired.digest) and not desired.write_options.varies
+    is_reported = owner.traits.has_groups and owner.traits.in_controller
+    return is_reported and (live is None or has_changed) and uses_now(desired.policy.condition or "")
 
 
 def _after_conflict(decision: Decision, desired: Desired, record: Record, owner: Owner) -> Record:

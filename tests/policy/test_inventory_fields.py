@@ -51,6 +51,7 @@ STORED = {
     **{name: name for name in ("resource", "unit", "tenant", "account", "uid", "payload", "fields", "seen", "message")},
     **{name: name for name in ("group_id", "basis", "note", "people", "baseline", "item", "item_digest", "sharers")},
     **dict.fromkeys(("cluster_scoped", "created", "pending", "ok", "generated", "original", "templated", "selected"), True),
+    "delayed": True,
     **dict.fromkeys(("last_apply", "gone"), TIME),
     "scope": "Tenant",
     "exclusive": "digests",

@@ -209,6 +209,9 @@ def _warnings(status_input: StatusInput) -> tuple[dict[Reason, str], list[str]]:
         head = f"the restart for {counted(len(restarts), 'target')} is not complete"
         warnings[Reason.RESTART_PENDING] = summarize(head, target_causes(restarts))
         repeated.append(head)
+    if records.delayed and not status_input.cordoned and not status_input.parent.deleting:
+        head = f"a change of {counted(len(records.delayed), 'target')} waits for policy.condition"
+        warnings[Reason.CONDITION_NOT_MET] = f"{head} ({some([str(key) for key in sorted(records.delayed)])})"
     if status_input.rollout and (missing := missing_targets(records)):
         warnings[Reason.TARGETS_MISSING] = missing
     if closed := warnings.get(Reason.CLOSED_SINCE_UPGRADE):

@@ -1136,6 +1136,9 @@ spec:
                       description: True for a Secret or ConfigMap with a condition. It counts as data, because it may have
                         generated values.
                       type: boolean
+                    delayed:
+                      description: True if a change of the target waits for a condition on `now`.
+                      type: boolean
                     selected:
                       description: True if the name comes from a source selector or an item of `forEach`. Such a target is
                         not shared.
