@@ -23,6 +23,7 @@ kind and name. Metadata that another controller copies (from a Service to its En
 | update that keeps the applied fields, if each binding parent has `protection: Fields` or has adopted this Namespace | yes |
 | update of a Namespace or ServiceAccount that keeps the applied fields, by a controller that the preset names | yes |
 | update of only a placeholder that no parent has applied, such as `caBundle` | yes |
+| `copyhold release` of what one TenantResource protects, by a user who may impersonate its ServiceAccount | yes |
 | deletion of a Namespace that every parent has adopted | yes |
 | any other request for a protected object | no |
 
@@ -68,6 +69,7 @@ from manager.admission.policies import (
 )
 from manager.admission.restores import BODY_KEPT, CONTENT_KEPT, NAMES_NEW_RESTORE, SENT_BY_VELERO, restore_name, same
 from policy.kube.contents import STORAGE_KINDS
+from policy.ssa.entries import PATCHER
 from policy.ssa.origin import LOCAL_TITLE, PERMIT_TITLE
 
 NAME = "copyhold-protection"
@@ -274,6 +276,13 @@ _VARIABLES = {
         f" : {_unchanged('variables.platform')} && {_fields_only('variables.platform')} && variables.plainEdit)"
         f" && {MAY_DELETE_RECORDS}"
     ),
+    # The ServiceAccount is exempt, but may have lost its permissions. The field manager excludes a careless `kubectl replace`.
+    "unlocks": (
+        f"object != null && !variables.held && request.?options.?fieldManager.orValue('') == '{PATCHER}'"
+        f" && variables.parents.size() == 1 && variables.parents.all(uid, {_OLD_ORIGIN}.matches(' {LOCAL_TITLE}[^ ]+$')"
+        f" && [variables.oldMarks[?('{ACCOUNT_PREFIX}' + uid)].orValue('').split(':')].all(user, user.size() == 4"
+        " && authorizer.group('').resource('serviceaccounts').namespace(user[2]).name(user[3]).check('impersonate').allowed()))"
+    ),
     "ends": f"variables.marks.filter(k, k.startsWith('{ACTIVE_UNTIL_PREFIX}')).map(k, k.substring({len(ACTIVE_UNTIL_PREFIX)}))",
     # Velero merges a ServiceAccount into the existing one.
     "restores": (
@@ -392,7 +401,7 @@ _WRITING = Validation(
         f"variables.ending || !variables.wasHeld || variables.exempt || ({_KEEPS_FAIL_SAFE}) && (variables.subresource != ''"
         f" || (object == null ? variables.deletable || (variables.restoredAccess && {MAY_DELETE_RECORDS})"
         " : variables.untouched || ((variables.fieldsOnly || variables.fills) && variables.fieldsKept)"
-        " || variables.restoresEntries || variables.overwrites)) || variables.overrules"
+        " || variables.restoresEntries || variables.overwrites)) || variables.overrules || variables.unlocks"
     ),
     message="the object is protected: make the change in its parent, which `copyhold explain` shows",
     explain="variables.what + ' is protected by ' + variables.holder + ': ' + variables.remedy",

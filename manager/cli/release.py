@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import contextmanager
 from typing import TYPE_CHECKING
 from uuid import UUID
 
@@ -19,6 +20,8 @@ from manager.cli.common import (
 )
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from manager.kube.client import ApiCluster
 
 
@@ -61,6 +64,8 @@ def release(
     in an existing object is undone. KIND is a kind, a plural or a short name, as in kubectl. Add .GROUP if it is ambiguous. The
     request uses your credentials, so the audit log shows your name.
 
+    An administrator can unlock any object. A namespace admin can unlock a target of a TenantResource, with KIND NAME.
+
     \b
     Examples:
       copyhold release configmap settings -n solar-dev
@@ -93,11 +98,24 @@ def release(
     return in_loop(work())
 
 
+@contextmanager
+def _needing_administrator() -> Iterator[None]:
+    from apis.problems import Forbidden
+
+    try:
+        yield
+    except Forbidden as problem:
+        if problem.unauthenticated:
+            raise
+        remedy = "ask an administrator, or run `copyhold status -n NAMESPACE` for the commands that you may run"
+        raise problem.reworded(f"{problem}: {remedy}") from None
+
+
 async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str, *, force: bool, yes: bool) -> int:
     from apis.meta import Ref
     from apis.reasons import Reason
     from manager.client.install.permits import end_exceptions
-    from manager.client.install.release import check_parents, free, is_endangered, library_owners, living, whoami
+    from manager.client.install.release import check_parents, free, is_endangered, library_owners, living_for, releasing_user
     from manager.kube.restmapper import resolve_kind
     from policy.ssa.origin import display_title
     from policy.ssa.permit_marks import permit_marks
@@ -112,7 +130,8 @@ async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str
         say(f"copyhold: {title} does not exist: correct the name or the namespace")
         return 1
     owners, unsure = await library_owners(cluster, found)
-    held = check_parents(found, await living(cluster) | owners)
+    with _needing_administrator():
+        held = check_parents(found, await living_for(cluster, found) | owners)
     for uid in held.dead:
         click.echo(f"{title}: removing the labels and annotations of the deleted parent {plain(uid)}")
     for uid, parent in held.living.items():
@@ -133,7 +152,8 @@ async def _release_one(cluster: ApiCluster, kind: str, namespace: str, name: str
             raise failure.problem
         say(f"copyhold: warning: {title} keeps the permit's values, which cannot be undone: edit or recreate the object")
     endangered = await is_endangered(cluster, resource, key, held.dead)
-    await free(cluster, await whoami(cluster), resource, place, name, uids, lambda uid: uid not in uids, labels_orphan=endangered)
+    user = await releasing_user(cluster, found)
+    await free(cluster, user, resource, place, name, uids, lambda uid: uid not in uids, labels_orphan=endangered)
     click.echo(f"{title}: released")
     return 0
 
@@ -146,7 +166,8 @@ async def _release_many(cluster: ApiCluster, namespace: str, parent: str, *, del
     from policy.removal.left_behind import Cleanup
 
     found = await search(cluster, f"{PARENT_PREFIX}{parent}" if parent else MANAGED, namespace)
-    left = await select(cluster, found, parent, delete=delete)
+    with _needing_administrator():
+        left = await select(cluster, found, parent, delete=delete)
     if parent and found.objects and not left:
         remedy = "delete the parent first" + ("" if delete else ", with --cascade=orphan to keep its targets")
         say(f"copyhold: the parent with UID {parent} still exists, or its kind cannot be listed: {remedy}")

@@ -26,6 +26,12 @@ def release_command(key: Key) -> str:
     return join(["copyhold", "release", *key_arguments(key)])
 
 
+def explain_command(key: Key) -> str:
+    """The shell command that explains one target."""
+    kind, name, *place = key_arguments(key)
+    return join(["copyhold", "explain", f"{kind}/{name}", *place])
+
+
 def delete_command(key: Key) -> str:
     """The shell command that deletes one unlocked target."""
     return join(["kubectl", "delete", *key_arguments(key)])

@@ -18,7 +18,7 @@ def status(
 ) -> int:
     """Show what has failed or waits for a person, with the next command.
 
-    The command reads parents, permits, templates, Tenants and the data that deleted parents have left behind. It prints the
+    The command reads parents, permits, templates, Tenants and the objects that deleted parents have left behind. It prints the
     most urgent finding first, and names the kinds that you may not read. With KIND/NAME, it shows one object with its whole
     messages.
 

@@ -10,10 +10,11 @@ from apis.kind import Kind
 from apis.meta import Manifest
 from apis.values import value_class
 from manager.cli.common import NEEDS_USER
-from manager.client.install.left_data import LeftData
+from manager.client.install.leftovers import Leftovers
 from manager.client.overview.controller_health import ControllerHealth, Health
 from manager.client.overview.namespace_view import NamespaceView
 from manager.client.overview.subjects import Source
+from policy.findings.abandoned import abandoned_findings
 from policy.findings.accounts import RoleBindings, account_findings
 from policy.findings.collect import findings
 from policy.findings.coverage import Coverage
@@ -45,7 +46,7 @@ class Report:
     now: datetime
     namespace: NamespaceView | None = None
     coverages: Sequence[Coverage] = ()
-    may_miss_data: bool = False  # deleted parents leave data behind, and the user cannot list all kinds
+    may_miss_data: bool = False  # the user cannot list all kinds, in which deleted parents may have left targets
 
     @property
     def exit_code(self) -> int:
@@ -77,7 +78,7 @@ def report_of(
     view: NamespaceView | None = None,
     coverages: Sequence[Coverage] = (),
     *,
-    left: LeftData,
+    left: Leftovers,
     bindings: RoleBindings,
 ) -> Report:
     """The report for a namespace, or for all."""
@@ -85,13 +86,14 @@ def report_of(
     counts = Counter(_noun(subject.kind) for subject in subjects)
     omitted = (each for each in sources if each.listing is None or (each.namespace and not each.name))
     omissions = [Omission(source.kind, source.namespace) for source in omitted]
+    searched, is_complete = left.data.namespace, not left.data.failures
     others = (
-        *left_findings(left.objects, left.namespace, is_complete=not left.failures),
+        *left_findings(left.data.objects, searched, is_complete=is_complete),
+        *abandoned_findings(left.locked, searched, left.own, is_administrator=left.is_administrator, is_complete=is_complete),
         *account_findings(subjects, bindings),
     )
     found = findings(subjects, now, namespace, coverages, others)
-    may_miss_data = controller.leaves_data and bool(left.failures)
-    return Report(controller, {noun: counts[noun] for noun in _NOUNS}, found, omissions, now, view, coverages, may_miss_data)
+    return Report(controller, {noun: counts[noun] for noun in _NOUNS}, found, omissions, now, view, coverages, not is_complete)
 
 
 def _namespace_document(view: NamespaceView, coverages: Sequence[Coverage]) -> Manifest:

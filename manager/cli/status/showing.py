@@ -17,7 +17,8 @@ from manager.cli.common import connect, put
 from manager.cli.signals import until_signal
 from manager.cli.status.report import Report, report_of
 from manager.cli.status.text import lines
-from manager.client.install.left_data import LeftData, find_left_data
+from manager.client.install.left_data import find_left_data
+from manager.client.install.leftovers import Leftovers, find_leftovers
 from manager.client.overview.account_users import read_role_bindings
 from manager.client.overview.controller_health import read_health
 from manager.client.overview.namespace_view import read_namespace, read_records
@@ -51,7 +52,7 @@ async def show_status(request: Request, kubeconfig: str | None, context: str | N
     async with connect(kubeconfig, context, heard=now.heard, allow_as=True) as cluster:
         sources = await _read(cluster, request)
         left = await _read_left(cluster, sources, request)
-        if request.name and not left.objects and not any(source.objects for source in sources):
+        if request.name and not (left.data.objects or left.locked) and not any(source.objects for source in sources):
             kind, place = sources[0].kind, f" in namespace {sources[0].namespace}" if sources[0].kind.namespaced else ""
             raise Gone(f"{kind.kind} {sources[0].name} does not exist{place}: correct the argument")
         if request.watch:
@@ -75,15 +76,17 @@ async def _read(cluster: ApiCluster, request: Request) -> list[Source]:
     return _readable(await read_sources(cluster, kinds, (namespace,), names[-1]), namespace)
 
 
-async def _read_left(cluster: ApiCluster, sources: list[Source], request: Request) -> LeftData:
-    """The data that deleted parents have left behind: all of it, that in the namespace, or that of the named parent."""
+async def _read_left(cluster: ApiCluster, sources: list[Source], request: Request) -> Leftovers:
+    """What deleted parents have left behind: all of it, that in the namespace, or that of the named parent."""
     home = request.namespace or cluster.client.endpoint.namespace or "default"
     if not request.name:
-        return await find_left_data(cluster, request.namespace, home)
+        return await find_leftovers(cluster, request.namespace, home, [each for source in sources for each in source.subjects])
     source = sources[0]
     if not source.kind.traits.has_groups or source.kind.lower is None:
-        return LeftData()
-    left = await find_left_data(cluster, "", source.namespace or home)
+        return Leftovers()
+    home = source.namespace or home
+    # A search for locked objects would read the targets of all other parents, which is too slow for each look at a parent.
+    left = Leftovers(await find_left_data(cluster, "", home)) if source.objects else await find_leftovers(cluster, "", home, ())
     return left.of(Parent.named(source.kind, source.namespace, source.name))
 
 
@@ -102,7 +105,7 @@ def _readable(sources: list[Source], namespace: str) -> list[Source]:
 
 
 async def _report(
-    cluster: ApiCluster, sources: list[Source], left: LeftData, bindings: RoleBindings, request: Request, now: datetime
+    cluster: ApiCluster, sources: list[Source], left: Leftovers, bindings: RoleBindings, request: Request, now: datetime
 ) -> Report:
     health, namespace = await read_health(cluster, now), request.namespace
     if not namespace or request.name:
@@ -113,7 +116,7 @@ async def _report(
     return report_of(health, sources, namespace, now, view, coverages, left=left, bindings=bindings)
 
 
-async def _watch(cluster: ApiCluster, sources: list[Source], left: LeftData, request: Request, now: ServerTime) -> None:
+async def _watch(cluster: ApiCluster, sources: list[Source], left: Leftovers, request: Request, now: ServerTime) -> None:
     bindings = await _read_bindings(cluster, sources, request)
     changed = asyncio.Event()
     readable = (source for source in sources if source.listing is not None)

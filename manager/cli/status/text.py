@@ -51,7 +51,7 @@ def _without_findings(report: Report) -> Iterator[Line]:
     if report.omissions:
         unchecked.append("the objects that you may not list")
     elif report.may_miss_data:
-        unchecked.append("the data of deleted parents, in the kinds that you cannot list")
+        unchecked.append("the targets of deleted parents, in the kinds that you cannot list")
     if report.namespace is not None and report.namespace.gap:
         unchecked.append("which parents select the namespace")
     if unfinished := sum(each.is_open for each in report.coverages):

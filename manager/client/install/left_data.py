@@ -6,9 +6,9 @@ from dataclasses import field, replace
 
 from apis.kind import Parent
 from apis.meta import LEFT_BEHIND, Key, Ref
-from apis.problems import Forbidden, Gone, Problem
+from apis.problems import Gone, Problem
 from apis.values import value_class
-from manager.client.install.search import search
+from manager.client.install.search import Search, search_readable
 from manager.kube.client import ApiCluster
 from manager.reconcile.pruning.contents import live_contents
 from policy.removal.containers import is_container
@@ -31,11 +31,13 @@ class LeftData:
 
 async def find_left_data(cluster: ApiCluster, namespace: str, home: str) -> LeftData:
     """Search one namespace, or all. A user who may not list a kind in all namespaces still gets its objects in `home`."""
-    found = await search(cluster, LEFT_BEHIND, namespace)
-    listed = found.objects
-    if not namespace and any(isinstance(problem, Forbidden) for _, problem in found.failures):
-        listed = listed + (await search(cluster, LEFT_BEHIND, home)).objects
-    objects = {each.key: each for _, manifest in listed if (each := left_object(manifest))}
+    return left_data_in(await search_readable(cluster, LEFT_BEHIND, namespace, home), namespace)
+
+
+def left_data_in(found: Search, namespace: str) -> LeftData:
+    """The unconfirmed data among the results of a search."""
+    labelled = (manifest for _, manifest in found.objects if LEFT_BEHIND in manifest["metadata"]["labels"])
+    objects = {each.key: each for manifest in labelled if (each := left_object(manifest))}
     return LeftData(deletion_order(objects.values()), found.failures, namespace)
 
 

@@ -3,10 +3,11 @@
 The protection policy admits requests with the user extra `copyhold.dev/parent`. To set it, administrators impersonate themselves,
 with the name and groups from a SelfSubjectReview. RBAC thus checks the same user, and the audit log names that user, with the
 parent in `impersonatedUser.extra`. This requires the verb `impersonate` on users, groups and userextras/copyhold.dev/parent,
-which `cluster-admin` has.
+which `cluster-admin` has. A tenant sends the request as itself, which the policy admits for the target of one TenantResource.
 """
 
 from collections.abc import Callable, Collection, Mapping
+from dataclasses import replace
 from urllib.parse import quote, urlencode
 
 import orjson
@@ -30,8 +31,11 @@ from apis.values import value_class
 from manager.kube.addressing import request_info
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
+from manager.kube.permissions import is_allowed
 from manager.kube.resources import CRDS, NAMESPACES
+from policy.removal.abandoned import locking_parents, tenant_account
 from policy.removal.containers import NAMESPACE, containers_of, creators, is_searched
+from policy.ssa.entries import PATCHER
 from policy.ssa.orphaning import disowning, orphan_patch
 from policy.ssa.ownership import applied_by, is_library, library_prefix, library_title, observe, pointer
 
@@ -60,9 +64,21 @@ async def living(cluster: ApiCluster) -> dict[str, str]:
     """The display names of all existing parents, by UID. Raises a failed list, because its parents may exist."""
     found: dict[str, str] = {}
     for kind in parents(EVERY):
-        for manifest in await _metadata(cluster, kind):
-            found[manifest["metadata"]["uid"]] = str(Parent(kind, manifest))
+        found |= await existing_parents(cluster, kind)
     return found
+
+
+async def existing_parents(cluster: ApiCluster, kind: Kind, namespace: str = "") -> dict[str, str]:
+    """The same for one kind, in one namespace or in all."""
+    return {manifest["metadata"]["uid"]: str(Parent(kind, manifest)) for manifest in await _metadata(cluster, kind, namespace)}
+
+
+async def living_for(cluster: ApiCluster, manifest: Manifest) -> dict[str, str]:
+    """`living`, as far as it concerns one object. For the target of one TenantResource, it lists only that namespace."""
+    if tenant_account(manifest) is None or len(parents_of(manifest)) > 1:
+        return await living(cluster)
+    (parent,) = locking_parents(manifest)
+    return await existing_parents(cluster, parent.kind, parent.namespace)
 
 
 async def library_owners(cluster: ApiCluster, manifest: Manifest) -> tuple[dict[str, str], set[str]]:
@@ -87,10 +103,10 @@ async def library_owners(cluster: ApiCluster, manifest: Manifest) -> tuple[dict[
     return found, unsure
 
 
-async def _metadata(cluster: ApiCluster, kind: Kind) -> list[Manifest]:
+async def _metadata(cluster: ApiCluster, kind: Kind, namespace: str) -> list[Manifest]:
     try:
         resource = await cluster.any_version(kind.group, kind.kind)
-        return (await cluster.list(resource, metadata=True)).items
+        return (await cluster.list(resource, namespace, metadata=True)).items
     except Gone:
         if await cluster.get(CRDS, "", kind.crd_name, metadata=True) is None:
             return []
@@ -131,9 +147,12 @@ class Administrator:
 
     user: str
     groups: tuple[str, ...]
+    sends_extra: bool = True  # see `is_administrator`
 
     def headers(self, parent: str) -> str:
         """The headers with which the user impersonates itself, with the parent's UID as the extra. Raises Invalid."""
+        if not self.sends_extra:
+            return ""
         values = (self.user, *self.groups, parent)
         if not all(value.isascii() and value.isprintable() for value in values):
             raise Invalid(Reason.INVALID, f"user {self.user!r} or its groups cannot be written into a header")
@@ -147,6 +166,20 @@ async def whoami(cluster: ApiCluster) -> Administrator:
     review = await cluster.create(REVIEW, "", {"apiVersion": REVIEW.api_version, "kind": REVIEW.kind, "metadata": {}})
     info = (review.get("status") or {}).get("userInfo") or {}
     return Administrator(info.get("username") or "", tuple(info.get("groups") or ()))
+
+
+async def is_administrator(cluster: ApiCluster) -> bool:
+    """Whether the current user may send the extra that unlocks any object."""
+    extra = {"verb": "impersonate", "group": REVIEW.group, "resource": "userextras", "subresource": PARENT_EXTRA}
+    try:
+        return await is_allowed(cluster, extra)
+    except Forbidden:  # a cluster may refuse access reviews
+        return False
+
+
+async def releasing_user(cluster: ApiCluster, manifest: Manifest) -> Administrator:
+    """The current user for one object. Only the target of one TenantResource can be unlocked without the extra."""
+    return replace(await whoami(cluster), sends_extra=tenant_account(manifest) is None or await is_administrator(cluster))
 
 
 async def is_endangered(cluster: ApiCluster, resource: Resource, key: Key, dead: Collection[str]) -> bool:
@@ -204,7 +237,7 @@ async def _remove_parent(
         if labels_orphan and found["metadata"].get("labels"):
             operations.append({"op": "add", "path": pointer(("metadata", "labels", ORPHANED)), "value": "true"})
         try:
-            await _patch(cluster, administrator, resource, namespace, name, operations, uid)
+            await _patch(cluster, administrator, resource, found, operations, uid)
         except Stale:
             continue
         return True
@@ -215,22 +248,25 @@ async def _patch(
     cluster: ApiCluster,
     administrator: Administrator,
     resource: Resource,
-    namespace: str,
-    name: str,
+    target: Manifest,
     operations: list[Manifest],
     parent: str,
 ) -> None:
+    ref = Ref.of(target)
     try:
         await cluster.send(
-            request_info("PATCH", resource, namespace, name),
-            resource.path(namespace, quote(name, safe=":")),
-            query=urlencode({"fieldManager": "copyhold"}),
+            request_info("PATCH", resource, ref.namespace, ref.name),
+            resource.path(ref.namespace, quote(ref.name, safe=":")),
+            query=urlencode({"fieldManager": PATCHER}),
             headers=f"Content-Type: application/json-patch+json\r\nAccept: application/json\r\n{administrator.headers(parent)}",
             body=orjson.dumps(operations),
         )
     except Forbidden as found:
         if found.reason != Reason.FORBIDDEN:
             raise
+        if not administrator.sends_extra and (account := tenant_account(target)):
+            needs = f"the verb patch on it, and impersonate on ServiceAccount {account.namespace}/{account.name}"
+            raise Forbidden(f"{ref.key}: unlocking it needs {needs}: ask an admin of that namespace") from found
         needs = (
             "releasing an object needs the verb patch on it, and impersonate on users, groups and "
             "userextras/copyhold.dev/parent; cluster-admin has them"

@@ -4,8 +4,8 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import field
 
-from apis.meta import MANAGED, Manifest
-from apis.problems import Expired, Gone, Problem
+from apis.meta import MANAGED, Manifest, Ref
+from apis.problems import Expired, Forbidden, Gone, Problem
 from apis.values import value_class
 from manager.kube.client import RESTARTS, ApiCluster
 from manager.kube.interfaces import Resource
@@ -40,6 +40,15 @@ async def search(cluster: ApiCluster, labels: str = MANAGED, namespace: str = ""
 
     parts = await asyncio.gather(*map(of_kind, served))
     return Search([each for part in parts for each in part.objects], [each for part in parts for each in part.failures])
+
+
+async def search_readable(cluster: ApiCluster, labels: str, namespace: str, home: str, wanted: Filter = lambda _: True) -> Search:
+    """Like `search`. A user who may not list a kind in all namespaces still gets its objects in `home`."""
+    found = await search(cluster, labels, namespace, wanted)
+    if namespace or not any(isinstance(problem, Forbidden) for _, problem in found.failures):
+        return found
+    both = found.objects + (await search(cluster, labels, home, wanted)).objects
+    return Search(list({Ref.of(manifest).key: (resource, manifest) for resource, manifest in both}.values()), found.failures)
 
 
 async def _list(cluster: ApiCluster, resource: Resource, namespace: str, labels: str, wanted: Filter) -> list[Manifest]:

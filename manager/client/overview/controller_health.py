@@ -38,7 +38,6 @@ class ControllerHealth:
     detail: str
     version: str = ""
     namespace: str = ""
-    leaves_data: bool = False  # it has `--leave-unconfirmed-data`
     obstacle: Obstacle | None = None
     hides_pods: bool = False  # the user may not read them
 
@@ -104,8 +103,7 @@ async def _read_published(reader: ClusterReader, now: datetime) -> ControllerHea
 
     version = ", ".join(sorted({settings.version for settings in entries.values()}))
     groups = [ElectionGroup("" if key == ALL_KINDS else key) for key, settings in entries.items() if settings.leases]
-    leaves_data = any(settings.leave_unconfirmed_data for settings in entries.values())
-    return ControllerHealth(*await _from_leases(reader, namespace, groups, now), version, namespace, leaves_data)
+    return ControllerHealth(*await _from_leases(reader, namespace, groups, now), version, namespace)
 
 
 async def _from_leases(reader: ClusterReader, namespace: str, groups: list[ElectionGroup], now: datetime) -> tuple[Health, str]:
