@@ -30,16 +30,17 @@ def shown_manifest(live: Manifest, *, hides_values: bool) -> Manifest:
     metadata = {name: value for name, value in live["metadata"].items() if name not in ("managedFields", "annotations")}
     annotations = {key: value for key, value in (live["metadata"].get("annotations") or {}).items() if key != LAST_APPLIED}
     if annotations:
-        metadata["annotations"] = _hidden(annotations) if is_secret(live) else annotations
+        metadata["annotations"] = hidden(annotations) if is_secret(live) else annotations
     head = {"apiVersion": live["apiVersion"], "kind": live["kind"], "metadata": metadata}
     body = {} if is_secret(live) else {name: value for name, value in live.items() if name not in head}
     if not hides_values:
         return head | body
-    public = {name: value if name in _PUBLIC else _hidden(value) for name, value in metadata.items()}
-    return head | {"metadata": public} | {name: _hidden(value) for name, value in body.items()}
+    public = {name: value if name in _PUBLIC else hidden(value) for name, value in metadata.items()}
+    return head | {"metadata": public} | {name: hidden(value) for name, value in body.items()}
 
 
-def _hidden(value: Any) -> Any:
+def hidden(value: Any) -> Any:
+    """The value with its keys, and HIDDEN in place of everything else."""
     if isinstance(value, dict):
-        return {key: _hidden(each) for key, each in value.items()}
-    return list(map(_hidden, value)) if isinstance(value, list) else HIDDEN
+        return {key: hidden(each) for key, each in value.items()}
+    return list(map(hidden, value)) if isinstance(value, list) else HIDDEN

@@ -1,4 +1,4 @@
-"""Decides which action on a rollout a page offers, and identifies the state that the user has reviewed."""
+"""Decides which action on a parent a page offers, and identifies the state that the user has reviewed."""
 
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
@@ -7,6 +7,7 @@ from apis.kind import Parent
 from apis.meta import PAUSE_ROLLOUT, RESUME_ROLLOUT
 from apis.problems import Blocked
 from apis.reasons import Reason
+from policy.agenda.requests import gets_answers, takes_requests
 from policy.rollout.progress import Progress
 from policy.rollout.steering import Action, is_current, pause, promote, resume, stored_progress
 from policy.ssa.fields import at
@@ -38,6 +39,15 @@ def offer(parent: Parent, verb: str) -> Offer:
         raise Blocked(Reason.WAITING, f"{parent}: {action.message}")
     wait = [] if is_pause else _wait(parent, progress)
     return Offer(action, digest_of([parent.uid, progress.digests.rendered, dict(action.annotations), wait]))
+
+
+def check_takes_request(parent: Parent) -> None:
+    """Raise Blocked if no controller would answer a request to reconcile."""
+    if not takes_requests(parent):
+        raise Blocked(Reason.INVALID, f"{parent} takes no request to reconcile: choose a TenantResource or GlobalTenantResource")
+    if parent.status and not gets_answers(parent):
+        fault = f"{parent} has the status of a release that answers no request to reconcile"
+        raise Blocked(Reason.WAITING, f"{fault}: upgrade the CRDs and the controller")
 
 
 def _wait(parent: Parent, progress: Progress) -> list[object]:

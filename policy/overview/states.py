@@ -37,6 +37,8 @@ _WAITING = frozenset(
         Reason.HANDOVER_PENDING,
         Reason.NAMESPACE_CORDONED,
         Reason.PROGRESSING,
+        Reason.PRUNE_BLOCKED,
+        Reason.RECREATE_BLOCKED,
         Reason.REPLACEMENT_PENDING,
         Reason.ROLLOUT_PENDING,
         Reason.SOURCE_PENDING,
