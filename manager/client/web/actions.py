@@ -1,11 +1,13 @@
-"""Promote, pause, resume and confirm. A page shows what the action affects, and its form acts only on that revision."""
+"""Promote, pause, resume, confirm and reconcile. A page shows what an action affects, and acts only on that revision."""
 
 from contextlib import suppress
+from datetime import UTC, datetime
 from functools import partial
 
 from aiohttp import web
 
 from apis.kind import Parent
+from apis.meta import REQUEST_RECONCILE
 from apis.problems import Blocked, Gone, Problem, Stale
 from apis.reasons import Reason
 from manager.client.overview.annotating import annotate
@@ -16,17 +18,18 @@ from manager.client.web.rollouts import read_stages
 from manager.client.web.subjects import fetch_parent, may_patch
 from policy.findings.finding import Action
 from policy.kube.conditions import ready_of
-from policy.overview.offers import STEERING, offer
+from policy.overview.offers import STEERING, check_takes_request, offer
 
 MANAGER = "copyhold-console"
+RECONCILE = "reconcile"
 RETRIES = 3
 """How often a patch is repeated, because the controller can write the status between the check and the patch."""
 
 
 def _verb(page: Page) -> str:
     verb = page.request.match_info["verb"]
-    if verb not in (*STEERING, Action.CONFIRM):
-        raise Gone(f"the console has no such action: use {', '.join(STEERING)} or {Action.CONFIRM}")
+    if verb not in (*STEERING, Action.CONFIRM, RECONCILE):
+        raise Gone(f"the console has no such action: use {', '.join(STEERING)}, {Action.CONFIRM} or {RECONCILE}")
     return verb
 
 
@@ -36,6 +39,9 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
     parent = await fetch_parent(page)
     render = partial(page.render, "action", problem, parent=parent, verb=verb, allowed=await may_patch(viewer, parent))
     try:
+        if verb == RECONCILE:
+            check_takes_request(parent)
+            return render()
         if verb != Action.CONFIRM:
             offered, stages = offer(parent, verb), await read_stages(viewer, parent)
             changes = None if verb == "pause" else await read_changes(page, parent)  # a pause must not wait for a plan
@@ -49,7 +55,7 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
 
 async def act(page: Page) -> web.Response:
     """Carry out the action. After a refusal, show what it would affect now."""
-    perform = _confirm if _verb(page) == Action.CONFIRM else _steer
+    perform = {Action.CONFIRM: _confirm, RECONCILE: _reconcile}.get(_verb(page), _steer)
     try:
         for _ in range(RETRIES):
             with suppress(Stale):  # the next attempt checks the revision again
@@ -64,6 +70,16 @@ async def _confirm(page: Page) -> web.Response:
     _check_unchanged(parent, page.field("uid"), parent.uid)
     await confirm(page.viewer.cluster, parent, page.field("revision"), MANAGER)
     return page.redirect(f"You confirmed the removals of {parent}.", "overview")
+
+
+async def _reconcile(page: Page) -> web.Response:
+    parent = await fetch_parent(page)
+    _check_unchanged(parent, page.field("uid"), parent.uid)
+    check_takes_request(parent)
+    token = datetime.now(UTC).isoformat(timespec="microseconds")
+    await annotate(page.viewer.cluster, parent, {REQUEST_RECONCILE: token}, MANAGER)
+    notice = f"You requested a reconcile of {parent}."
+    return page.redirect(notice, "resources", parent.kind.crd_name, parent.namespace, parent.name)
 
 
 async def _steer(page: Page) -> web.Response:

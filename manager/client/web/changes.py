@@ -27,6 +27,8 @@ from manager.reconcile.applying.ssa import resource_for
 from manager.render.coercion import Schemas
 from manager.render.pool import Renderer
 from manager.render.wire import WorkerLimits
+from policy.agenda.requests import handled_token
+from policy.overview.names import drift_of
 from policy.plan.decide import Decision, Owner, Verb
 from policy.rollout.progress import Phase, Progress
 from policy.settings import assumed_settings
@@ -38,7 +40,7 @@ PLAN_BYTES = 128 * 2**20
 """The limit of a plan's sources and manifests, so that one tenant cannot exhaust the memory of the shared console."""
 
 KEEP_SECONDS = 120.0
-"""How long an open page keeps a plan while its rollout stands still."""
+"""How long an open page keeps a plan while its rollout or its drift stands still."""
 
 
 class ChangeEntry(NamedTuple):
@@ -60,11 +62,12 @@ class Changes(NamedTuple):
 
 
 async def read_changes(page: Page, parent: Parent) -> Changes | None:
-    """None unless a rollout is running."""
-    if Progress.of(parent.status).phase is Phase.COMPLETE:
+    """None unless a rollout is running, or the parent is cordoned."""
+    if Progress.of(parent.status).phase is Phase.COMPLETE and not parent.cordoned:
         return None
-    rollout = parent.status["rollout"]
-    version = f"{parent.generation} {rollout.get('rendered')} {rollout.get('updated')}"
+    rollout = parent.status.get("rollout") or {}
+    compared = handled_token(parent), drift_of(parent).get("message")
+    version = f"{parent.generation} {rollout.get('rendered')} {rollout.get('updated')} {compared}"
     load = partial(_read, page.viewer, parent, page.site.planning)
     try:
         return await page.viewer.cached((parent.uid, "changes"), load, version=version, seconds=KEEP_SECONDS)
@@ -117,6 +120,7 @@ def _change(key: Key, target: PlannedTarget) -> ChangeEntry:
     preview = target.preview
     lines = [line for each in preview.changes for line in field_diff(each.path, each.before, each.after)]
     lines += [line for path in preview.falls for line in (f"@ {path}", "  (removed, or returns to its default)")]
+    lines += [line for path, owner in sorted(preview.taken.items()) for line in (f"@ {path}", f"  (set by {owner})")]
     warning = note = ""
     if not target.succeeds:
         warning = target.message or target.reason

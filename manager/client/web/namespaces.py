@@ -30,14 +30,6 @@ class Contents(NamedTuple):
     problems: list[str]
 
 
-async def choose(page: Page) -> web.Response:
-    """The known namespaces, or the page of the one that the user has entered."""
-    if page.namespace:
-        return web.Response(status=303, headers={"Location": page.url("namespaces", page.namespace)})
-    names = await page.viewer.all_namespaces()
-    return page.render("namespaces", namespaces=names, part=page.slice(names, size=200))
-
-
 async def show(page: Page) -> web.Response:
     """The findings, the parents, the exceptions, and the targets by their parent. A reload reads the targets again."""
     viewer, namespace = page.viewer, page.namespace

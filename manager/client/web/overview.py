@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
+from dataclasses import replace
 
 from aiohttp import web
 
@@ -36,11 +37,13 @@ async def show(page: Page) -> web.Response:
 
 
 async def with_permissions(page: Page, found: Sequence[Finding]) -> list[tuple[Finding, bool]]:
-    """Each finding, and whether the user gets its button. The page of a request says who can approve it."""
+    """Each finding, and whether the user gets its button. Only a reviewer is advised to decide on a request."""
 
-    async def may_act(finding: Finding) -> bool:
-        if finding.action is Action.REVIEW:
-            return True
-        return finding.action is not None and await may_patch(page.viewer, finding.subject)
+    async def row(finding: Finding) -> tuple[Finding, bool]:
+        if finding.action is not Action.REVIEW:
+            return finding, finding.action is not None and await may_patch(page.viewer, finding.subject)
+        if await permit_list.may_review(page, finding.subject.object):
+            return finding, True
+        return replace(finding, remedy="The request waits for a reviewer.", command=""), False
 
-    return list(zip(found, await asyncio.gather(*map(may_act, found)), strict=True))
+    return await asyncio.gather(*map(row, found))

@@ -28,6 +28,15 @@ async def _approval_refusal(page: Page, permit: Manifest) -> Problem | None:
         return Unavailable("the API server has not answered yet")
 
 
+def _is_approvable(why: Problem | None) -> bool:
+    return why is None or is_too_long(why)
+
+
+async def may_review(page: Page, permit: Manifest) -> bool:
+    """Whether the user's list of permits to review has this one."""
+    return awaits_review(permit) and _is_approvable(await _approval_refusal(page, permit))
+
+
 async def show(page: Page) -> web.Response:
     """Show the selected list, and the sizes of all lists."""
     viewer = page.viewer
@@ -41,7 +50,7 @@ async def show(page: Page) -> web.Response:
     newest = sorted(permits, key=lambda each: phase_of(each) not in (Phase.EXPIRED, Phase.DENIED))[::-1]  # ended ones last
     actor = await own_actor(viewer)
     lists = {
-        "review": [each for each, why in zip(undecided, refusals, strict=True) if why is None or is_too_long(why)],
+        "review": [each for each, why in zip(undecided, refusals, strict=True) if _is_approvable(why)],
         "mine": [each for each in newest if is_requester(each, actor)],
         "active": list(filter(grants_access, newest)),
         "all": newest,

@@ -19,6 +19,7 @@ from manager.client.web.remedies import for_browser
 from manager.common.yaml_writer import to_yaml
 from manager.permits.status import count_approvals, obstacle, phase_end, span, who
 from policy.kube.timestamps import format_time
+from policy.overview.names import result_name, rollout_name
 from policy.permits.audit.excess import excess_of
 from policy.permits.audit.period import period_of
 from policy.permits.permissions.access import for_review, namespaces_of
@@ -87,6 +88,8 @@ _TEMPLATES.filters |= {
 _TEMPLATES.filters |= {each.__name__: each for each in (coded, excess_of, period_of)}
 _TEMPLATES.filters |= {
     "explained": _format_message,
+    "result_name": result_name,
+    "rollout_name": rollout_name,
     "span": span,
     "time_limit": time_limit,
     "utc": _utc,

@@ -1,46 +1,18 @@
-"""The pages on which a user chooses a template and requests a permit."""
+"""The form with which a user requests a permit."""
 
 from collections.abc import Mapping
 
 from aiohttp import web
 
 from apis.meta import Manifest
-from apis.problems import Forbidden, Gone, Invalid, Problem
+from apis.problems import Gone, Invalid, Problem
 from apis.reasons import Reason
-from manager.client.permits import catalog, client
+from manager.client.permits import client
 from manager.client.permits.terms import terms
+from manager.client.web import catalog
 from manager.client.web.fields import duration_of, fields_of, read_params, start_of
 from manager.client.web.page import Page
-from manager.client.web.viewer import Viewer
 from manager.permits.status import place_of
-
-CATALOG_SECONDS = 5.0
-
-
-async def _catalog(viewer: Viewer, namespace: str) -> tuple[list[Manifest], list[str]]:
-    """The templates of a namespace, and notes about those that could not be listed."""
-
-    async def load() -> tuple[list[Manifest], list[str]]:
-        gaps: list[str] = []
-        try:
-            return await catalog.available(viewer.session(namespace), gaps.append), gaps
-        except Forbidden:
-            remedy = "Enter another namespace, or ask an administrator for the role copyhold-permit-requester."
-            return [], [f"You may not request permits or list templates in namespace {namespace}. {remedy}"]
-        except Gone:
-            return [], [f"Namespace {namespace} does not exist."]
-
-    return await viewer.cached(("templates", namespace), load, seconds=CATALOG_SECONDS)
-
-
-async def choose(page: Page) -> web.Response:
-    """The templates that the user can request in a namespace."""
-    namespace = page.namespace or page.viewer.home
-    templates, gaps = await _catalog(page.viewer, namespace)
-    if templates:
-        page.viewer.home = namespace
-    namespaces = await page.viewer.all_namespaces()
-    return page.render("catalog", namespace=namespace, namespaces=namespaces, templates=templates, gaps=gaps, terms=terms)
 
 
 async def _template(page: Page) -> Manifest:
@@ -48,7 +20,7 @@ async def _template(page: Page) -> Manifest:
     if page.request.path in page.viewer.forms:
         return page.viewer.forms[page.request.path]
     kind, name = page.request.match_info["kind"], page.request.match_info["name"]
-    templates, gaps = await _catalog(page.viewer, page.namespace)
+    templates, gaps = await catalog.read(page.viewer, page.namespace)
     for template in templates:
         if (template["kind"], template["metadata"]["name"]) == (kind, name):
             page.viewer.forms[page.request.path] = template

@@ -1,18 +1,36 @@
-"""The pages of parents: their list, and one parent with its findings, its rollout and its targets."""
+"""The pages of parents: their list, and one parent with its findings, its spec, its rollout and its targets."""
+
+from collections.abc import Sequence
+from typing import NamedTuple
 
 from aiohttp import web
 
+from apis.kind import Parent
 from manager.client.web.changes import read_changes
+from manager.client.web.definition import read_definition
 from manager.client.web.page import Page
 from manager.client.web.rollouts import read_stages
+from manager.client.web.standings import alarms_of
 from manager.client.web.subjects import PARENT_KINDS, fetch_parent, may_patch, read_subjects
 from manager.client.web.targets import may_reach, read_targets
+from policy.agenda.requests import handled_token, requested_token, takes_requests
 from policy.findings.collect import findings
+from policy.findings.finding import Finding
 from policy.overview.grid import as_list, columns_of, fits_grid, matching
+from policy.overview.names import Name, drift_of, parent_name
 from policy.overview.states import State, parent_standing
 from policy.rollout.progress import Requests
 
 COLUMNS = 25
+
+
+class _Row(NamedTuple):
+    """A parent in the list, with its state, its findings, and its Ready message."""
+
+    parent: Parent
+    name: Name
+    findings: Sequence[Finding]
+    message: str
 
 
 async def list_parents(page: Page) -> web.Response:
@@ -23,19 +41,20 @@ async def list_parents(page: Page) -> web.Response:
     found = [each for each in subjects.items if all(word in str(each).lower() for word in words)]
     if page.namespace:
         found = [each for each in found if await may_reach(viewer, each, page.namespace)]
-    rows = [(each, parent_standing(each)) for each in found]
-    rows.sort(key=lambda row: (row[1].state, row[0].namespace, row[0].name))
-    part = page.slice(rows)
-    urgent_last = reversed(findings((parent for parent, _ in part.shown), viewer.now()))
+    rows = [_row(each, findings([each], viewer.now())) for each in found]
+    rows.sort(key=lambda row: (row.name.rank, row.parent.namespace, row.parent.name))
     return page.render(
         "resources",
-        part=part,
-        summaries={finding.subject.uid: finding.summary for finding in urgent_last},
+        part=page.slice(rows),
         gaps=subjects.gaps,
         only=sorted({name for each in subjects.lists for name in each.only}),
         unreadable=subjects.is_unreadable,
         namespaces=await viewer.all_namespaces(),
     )
+
+
+def _row(parent: Parent, found: Sequence[Finding]) -> _Row:
+    return _Row(parent, parent_name(parent, alarms_of(found)), found, parent_standing(parent).message)
 
 
 async def show_parent(page: Page) -> web.Response:
@@ -46,11 +65,17 @@ async def show_parent(page: Page) -> web.Response:
     state = State.__members__.get(page.query("state").upper())
     matches = matching([row for row in targets.rows if page.query("in") in ("", row.namespace)], page.query("q"), state)
     rows = page.slice(matches)
+    found = findings([parent], viewer.now())
     return page.render(
         "parent",
         parent=parent,
         standing=parent_standing(parent),
-        findings=findings([parent], viewer.now()),
+        name=parent_name(parent, alarms_of(found)),
+        findings=found,
+        definition=await read_definition(viewer, parent),
+        drift=drift_of(parent),
+        takes_requests=takes_requests(parent),
+        is_requested=requested_token(parent) not in ("", handled_token(parent)),
         allowed=await may_patch(viewer, parent),
         paused=Requests.of(parent.annotations).paused,
         stages=await read_stages(viewer, parent),

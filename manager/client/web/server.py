@@ -15,7 +15,19 @@ from aiohttp.typedefs import Handler, Middleware
 
 from apis.problems import Gone, Invalid, Problem
 from apis.reasons import Reason
-from manager.client.web import actions, namespaces, overview, permit_list, report, request_form, resources, review, target_page
+from manager.client.web import (
+    actions,
+    catalog,
+    namespace_list,
+    namespaces,
+    overview,
+    permit_list,
+    report,
+    request_form,
+    resources,
+    review,
+    target_page,
+)
 from manager.client.web.guard import HOST, Guard, add_headers
 from manager.client.web.page import Page, Site, http_status
 from manager.client.web.sign_in import SignIn
@@ -48,7 +60,7 @@ ROUTES: tuple[tuple[str, str, View], ...] = (
     ("GET", "/permits/{namespace}/{name}", review.show),
     ("POST", "/permits/{namespace}/{name}", review.act),
     ("GET", "/report", report.show),
-    ("GET", "/request", request_form.choose),
+    ("GET", "/request", catalog.show),
     ("GET", "/request/{namespace}/{kind}/{name}", request_form.show),
     ("POST", "/request/{namespace}/{kind}/{name}", request_form.submit),
     ("GET", "/resources", resources.list_parents),
@@ -60,7 +72,7 @@ ROUTES: tuple[tuple[str, str, View], ...] = (
     ("POST", "/actions/{verb}/{kind}/{name}", actions.act),
     ("GET", "/actions/{verb}/{kind}/{namespace}/{name}", actions.show),
     ("POST", "/actions/{verb}/{kind}/{namespace}/{name}", actions.act),
-    ("GET", "/namespaces", namespaces.choose),
+    ("GET", "/namespaces", namespace_list.show),
     ("GET", "/namespaces/{namespace}", namespaces.show),
     ("GET", "/{other:.*}", _not_found),
 )

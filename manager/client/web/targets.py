@@ -12,8 +12,10 @@ from apis.problems import Blocked, Forbidden
 from apis.record import Record
 from manager.client.web.viewer import Viewer
 from manager.reconcile.storage.inventory import Inventory
-from policy.findings.places import ListedTargets, namespaces_of
+from policy.findings.finding import UNREADABLE
+from policy.findings.places import ListedTargets
 from policy.overview.grid import Row, hides_failure, rows_of
+from policy.overview.namespaces import Tally, tally_of
 from policy.overview.states import State, parent_standing, unit_standings
 from policy.plan.messages.failures import counted, target_causes
 
@@ -42,15 +44,23 @@ async def read_targets(viewer: Viewer, parent: Parent) -> Targets:
     return await viewer.cached((parent.uid, "targets"), load, version=parent.resource_version)
 
 
+async def read_tally(viewer: Viewer, parent: Parent) -> Tally:
+    """The targets of this version of the parent, counted by namespace."""
+
+    async def load() -> Tally:
+        records, gap = await _records(viewer, parent)
+        try:
+            return tally_of(parent, records, is_complete=not gap)
+        except UNREADABLE:  # the parent has a finding for that
+            return Tally({}, {}, is_complete=False)
+
+    return await viewer.cached((parent.uid, "tally"), load, version=parent.resource_version)
+
+
 async def may_reach(viewer: Viewer, parent: Parent, namespace: str) -> bool:
     """Whether the parent is in the namespace, or has a target or a failure there. An unreadable inventory may have one."""
-
-    async def load() -> tuple[Collection[str], str]:
-        records, gap = await _records(viewer, parent)
-        return {*namespaces_of(records), *(() if is_by_tenant(parent) else unit_standings(parent.status))}, gap
-
-    names, gap = await viewer.cached((parent.uid, "namespaces"), load, version=parent.resource_version)
-    return namespace == parent.namespace or namespace in names or bool(gap)
+    tally = await read_tally(viewer, parent)
+    return namespace == parent.namespace or namespace in tally.states or not tally.is_complete
 
 
 async def _records(viewer: Viewer, parent: Parent) -> tuple[Collection[Record], str]:

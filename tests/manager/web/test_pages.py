@@ -8,14 +8,15 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from apis.copyhold.globaltenantresource import KIND as GLOBAL
 from apis.copyhold.resourcepermit import KIND as PERMIT
 from apis.kind import Parent
 from apis.meta import PAUSE_ROLLOUT
-from apis.problems import Forbidden, Unavailable
+from apis.problems import Blocked, Forbidden, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
 from manager.client.overview.controller_health import ControllerHealth, Health
-from manager.client.web import overview, request_form, review, server
+from manager.client.web import catalog, namespace_list, overview, review, server
 from manager.client.web.page import Page
 from manager.client.web.preview import diff_lines
 from manager.client.web.rendering import breakable, coded, visible
@@ -23,6 +24,7 @@ from manager.client.web.subjects import Subjects
 from manager.client.web.viewer import Found
 from manager.kube.resources import CONFIG_MAPS
 from policy.inventory.writes import StoredInventory, plan_write
+from policy.permits.approval.terms import TOO_LONG
 from policy.permits.phases.conditions import with_ready
 from tests.manager.cli.permit.fake_cluster import KEY_ID, NOW, PUBLIC, active, requested
 from tests.support.build import ref
@@ -51,9 +53,8 @@ def serve_objects(served, objects: dict) -> None:
     served.viewer.find = AsyncMock(return_value=Found())
 
 
-@pytest.mark.e2e
-@pytest.mark.parametrize(("namespaces", "cells"), [(1000, 500), (1, 50)])
-async def test_a_page_of_10000_targets_is_small_and_starts_with_the_failure(served, namespaces: int, cells: int) -> None:
+def wide_parent(namespaces: int) -> tuple[dict, str]:
+    """A parent and its TargetRecords by name, with 10,000 targets, and the last target, which has failed."""
     refs = [ref(f"item-{number // namespaces}", namespace=f"team-{number % namespaces}") for number in range(10_000)]
     records = {each.key: Record(each, "configmaps", False, each.namespace, "", ok=True, reason=Reason.SUCCEEDED) for each in refs}
     records[refs[-1].key] = replace(records[refs[-1].key], ok=False, reason=Reason.REFUSED, message=MARKUP)
@@ -69,15 +70,23 @@ async def test_a_page_of_10000_targets_is_small_and_starts_with_the_failure(serv
         }
         for each in plan.puts
     }
+    return {"wide": parent, **shards}, str(refs[-1].key)
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize(("namespaces", "cells"), [(1000, 500), (1, 50)])
+async def test_a_page_of_10000_targets_is_small_and_starts_with_the_failure(served, namespaces: int, cells: int) -> None:
+    objects, failed = wide_parent(namespaces)
+    parent = objects["wide"]
 
     async def targets(query: str) -> list[str]:
         text = (await served.client.get(f"{GRID}?{query}")).raise_for_status().text
         assert "<img src=x" not in text
         return re.findall('data-target="([^"]*)"', text)
 
-    serve_objects(served, {"wide": parent, **shards})
+    serve_objects(served, objects)
     first, second = await targets("page=x"), await targets("page=2&columns=2")
-    assert (len(first), len(second), first[0]) == (cells, cells, str(refs[-1].key))
+    assert (len(first), len(second), first[0]) == (cells, cells, failed)
     assert not set(first) & set(second)
     assert await targets("state=failed") == await targets("q=refused&page=99") == first[:1]
 
@@ -87,6 +96,44 @@ async def test_a_page_of_10000_targets_is_small_and_starts_with_the_failure(serv
     assert re.search("may not read TargetRecords.*only 1 of 10000 targets", (await served.client.get(GRID)).text)
 
 
+@pytest.mark.e2e
+async def test_a_list_of_1000_namespaces_is_small_and_reads_each_inventory_once(served, monkeypatch) -> None:
+    objects, _ = wide_parent(1000)
+    parent = objects["wide"]
+    parent["metadata"]["generation"] = 1
+    parent["status"] |= {"observedGeneration": 1, "conditions": [{"type": "Ready", "status": "False", "reason": "Failed"}]}
+    monkeypatch.setattr(namespace_list, "read_subjects", AsyncMock(return_value=Subjects([Parent(GLOBAL, parent)], [])))
+    served.viewer.all_namespaces = AsyncMock(return_value=[f"team-{number}" for number in range(1000)])
+
+    async def rows() -> list[str]:
+        text = (await served.client.get("/namespaces")).raise_for_status().text
+        found = re.findall('<li id="namespace-.*?>(.*?)<div>', text, re.DOTALL)
+        return [" ".join(re.sub("<[^>]*>", " ", row).split()) for row in found]
+
+    serve_objects(served, objects)
+    first = await rows()
+    assert (len(first), first[:2]) == (100, ["team-999 Failed 10 targets", "team-0 Ready 10 targets"])
+    serve_objects(served, {})
+    assert await rows() == first
+    parent["metadata"]["resourceVersion"] = "2"
+    assert (await rows())[:2] == ["team-999 Failed at least 1 target", "team-0 Unknown"]
+
+
+async def test_the_search_for_offers_is_limited_and_an_open_page_does_not_repeat_it(served, monkeypatch) -> None:
+    """Each namespace costs the dry run of a create."""
+    template = {"kind": "GlobalResourcePermitTemplate", "metadata": {"name": "x"}, "spec": {}, "status": {"namespaces": ["n99"]}}
+    serve_objects(served, {})
+    served.viewer.all_namespaces = AsyncMock(return_value=[f"n{number}" for number in range(100)])
+    served.viewer.find = AsyncMock(return_value=Found([template]))
+    monkeypatch.setattr(catalog, "read", read := AsyncMock(return_value=([template], [])))
+    for headers, reads in (({}, 50), ({"Copyhold-Refresh": "1"}, 50), ({}, 100)):
+        text = (await served.client.get("/request", headers=headers)).text
+        assert read.call_count == reads
+    assert [
+        part for part in ("Only 50 of 101 namespaces", "/request/n99/GlobalResourcePermitTemplate/x") if part not in text
+    ] == []
+
+
 @pytest.mark.parametrize(
     ("rollout", "paused", "texts"),
     [
@@ -94,8 +141,8 @@ async def test_a_page_of_10000_targets_is_small_and_starts_with_the_failure(serv
         ({"wave": 0}, "", ["no wave has started", "copyhold rollout status wide"]),
         ({"waitingFor": "Promotion", "nextStage": "prod"}, "", ["stage prod waits", "the change c1", "copyhold plan gtr/wide"]),
         ({"waitingFor": "Promotion", "nextStage": MARKUP, "stage": MARKUP}, "", ["&lt;img", "copyhold plan gtr/wide"]),
-        ({"waitingFor": "Promotion"}, "true", ["Paused", "copyhold plan gtr/wide"]),
-        ({"phase": "Complete"}, "true", ["Paused", "copyhold plan gtr/wide"]),
+        ({"waitingFor": "Promotion"}, "true", ["· paused", "copyhold plan gtr/wide"]),
+        ({"phase": "Complete"}, "true", ["· paused", "copyhold plan gtr/wide"]),
     ],
 )
 async def test_a_rollout_shows_its_stage_and_a_command_that_reads(served, rollout, paused, texts) -> None:
@@ -155,17 +202,17 @@ async def test_a_refused_list_is_repeated_only_when_the_user_acts(served) -> Non
 
 async def test_an_open_request_form_does_not_read_its_template_again(served, monkeypatch) -> None:
     """Each read is the dry run of a create."""
-    catalog = AsyncMock(return_value=([{"kind": "ResourcePermitTemplate", "metadata": {"name": "x"}, "spec": {}}], []))
-    monkeypatch.setattr(request_form, "_catalog", catalog)
+    read = AsyncMock(return_value=([{"kind": "ResourcePermitTemplate", "metadata": {"name": "x"}, "spec": {}}], []))
+    monkeypatch.setattr(catalog, "read", read)
     for headers, reads in (({}, 1), ({"Copyhold-Refresh": "1"}, 1), ({}, 2)):
         assert "Send request" in (await served.client.get("/request/shop/ResourcePermitTemplate/x", headers=headers)).text
-        assert catalog.call_count == reads
+        assert read.call_count == reads
 
 
 async def test_the_template_pages_show_the_description_as_text_and_the_roles(served, monkeypatch) -> None:
     spec = {"description": MARKUP, "approvals": {"autoIf": "true"}}
     template = {"kind": "ResourcePermitTemplate", "metadata": {"name": "x"}, "spec": spec, "roles": [{"name": "edit"}]}
-    monkeypatch.setattr(request_form, "_catalog", AsyncMock(return_value=([template], [])))
+    monkeypatch.setattr(catalog, "read", AsyncMock(return_value=([template], [])))
     for path in ("/request?namespace=shop", "/request/shop/ResourcePermitTemplate/x"):
         text = (await served.client.get(path)).text
         assert [part for part in ("&lt;img src=x", "role edit", "otherwise reviewed: true") if part not in text] == []
@@ -215,7 +262,7 @@ def waiting(served, monkeypatch) -> dict:
 @pytest.mark.usefixtures("waiting")
 async def test_empty_list_names_the_namespaces_that_were_read(served, monkeypatch, path: str, found: Found, title: str) -> None:
     served.viewer.find = AsyncMock(return_value=found)
-    monkeypatch.setattr(request_form, "_catalog", AsyncMock(return_value=([], [found.gap] if found.gap else [])))
+    monkeypatch.setattr(catalog, "read", AsyncMock(return_value=([], [found.gap] if found.gap else [])))
     text = (await served.client.get(path)).text
     assert re.findall("<h2>(.*)</h2>", text) == [title]
     assert (text.count('type="search" name="namespace"'), "denied" in text) == (1, bool(found.gap))
@@ -277,12 +324,17 @@ async def test_every_page_shows_the_health_of_the_controller_from_one_read(serve
     assert read.call_count == 1
 
 
-async def test_a_request_has_its_button_for_any_reader_and_its_reason_stays_text(served, waiting, monkeypatch) -> None:
+@pytest.mark.parametrize(
+    ("refusal", "may_decide"),
+    [(None, True), (Blocked(Reason.REFUSED, TOO_LONG), True), (Forbidden("no reviewer"), False), (Unavailable("no"), False)],
+)
+async def test_only_a_reviewer_gets_the_button_of_a_request(served, waiting, monkeypatch, refusal, may_decide: bool) -> None:
     waiting["spec"]["reason"] = "run `this`"
-    review.client.refusal.return_value = Forbidden("no reviewer")
+    review.client.refusal.return_value = refusal
     monkeypatch.setattr(overview, "read_subjects", AsyncMock(return_value=Subjects([Parent(PERMIT, waiting)], [])))
     text = (await served.client.get("/overview")).text
-    assert [part for part in ("Review…", "run `this`") if part not in text] == []
+    assert [part in text for part in ("Review…", "Approve or deny", "permit approve")] == [may_decide] * 3
+    assert [part for part in (">x</a>", "run `this`") if part not in text] == []
 
 
 @pytest.mark.parametrize(

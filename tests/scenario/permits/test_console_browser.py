@@ -142,7 +142,7 @@ def test_a_failing_target_is_first_in_the_grid_until_it_is_fixed(permits: Permit
     page.get_by_role("link", name=parent["metadata"]["name"]).click()
     expect(page.get_by_role("rowheader")).to_contain_text([bad, good])
     expect(page.locator(".grid button")).to_have_class(["failed", "applied", "applied", "applied"])
-    expect(page.locator("#rollout")).to_contain_text(re.compile(r"Halted\s+1 of 2 updated"))
+    expect(page.locator("#rollout")).to_contain_text(re.compile(r"Failed\s+1 of 2 updated"))
     expect(page.locator("#cell [data-shows]")).to_contain_text([f"{bad}/settings", "Foreign", "creation: Merge"])
     check_layout(page)
     page.locator(".grid button.failed").press("ArrowDown")

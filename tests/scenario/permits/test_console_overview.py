@@ -5,7 +5,7 @@ from html import unescape
 
 import pytest
 
-from apis.meta import CONFIRM_PRUNE, PAUSE_ROLLOUT, RESUME_ROLLOUT
+from apis.meta import CONFIRM_PRUNE, PAUSE_ROLLOUT, REQUEST_RECONCILE, RESUME_ROLLOUT
 from manager.client.web import actions, changes
 from policy.ssa.payload import LAST_APPLIED
 from tests.scenario.removal.manifests import CONFIRM, claim, deleted, once, reports
@@ -221,3 +221,89 @@ def test_the_filter_for_a_namespace_leaves_out_the_other_parents(stage, sign_in)
     shows(admin, "/?list=mine", "To review")
     assert admin.get(path(parents[0], "delete")).status_code == 404
     shows(admin, path(parents[0], "pause"), "has no spec.rollout")
+
+
+def test_a_parent_shows_its_sources_and_only_a_permitted_user_reconciles_it(stage, sign_in):
+    stage.manager()
+    space = stage.namespace("shop")
+    source = stage.create(ref("v1", "Secret", "pull", stage.home) | {"stringData": {"key": "sesame"}})
+    copies = [{"apiVersion": "v1", "kind": "Secret", "name": "pull", "namespace": stage.home}]
+    inline = ref("v1", "Secret", "inline") | {"stringData": {"password": "sesame"}}
+    targets = group(inline, config_map("note", {"v": MARKUP}), namespacedItems=copies, namespaceNames={"include": [space]})
+    parent = stage.global_resource("copy", targets, scope="AllNamespaces")
+    stage.ready(parent)
+    stage.api.merge_patch(parent, {"metadata": {"annotations": {LAST_APPLIED: "sesame"}}}).expect(200)
+    admin, auditor, forger = sign_in(), sign_in("auditor", READ), sign_in("victim")
+    outline = f"Copies Secret pull from namespace {stage.home}", f"To the namespaces of the cluster named {space}"
+    pages = [shows(user, path(parent), *outline, "password: (hidden)", "onerror=alert(1)").text for user in (admin, auditor)]
+    assert ['value="reconcile"' in page for page in pages] == [True, False]
+    assert not re.search(f"sesame|{source['data']['key']}|<img src=x", "".join(pages))
+
+    shown = admin.get(path(parent, "reconcile"))
+    forger.headers["Origin"] = "https://other.example"
+    assert [press(user, shown, "reconcile").status_code for user in (auditor, forger)] == [403, 403]
+    assert press(admin, shown, "reconcile", uid="earlier").status_code == 409
+    assert REQUEST_RECONCILE not in annotations(stage, parent)
+    assert press(admin, shown, "reconcile").status_code == 303
+    token = annotations(stage, parent)[REQUEST_RECONCILE]
+    stage.becomes(parent, lambda live: live["status"]["lastHandledReconcileAt"] == token)
+    assert 'id="requested"' not in admin.get(path(parent)).text
+
+
+@pytest.mark.e2e
+def test_a_cordoned_parent_compares_on_request_and_lists_each_drifted_target(stage, sign_in):
+    stage.manager()
+    targets = [config_map(f"c{at:02}", {"v": "wanted"}, stage.home) for at in range(12)]
+    parent = once(stage, "baseline", group(*targets, policy={"protect": False}))
+    stage.edit(parent, cordoned=True)
+    admin, name = sign_in(), parent["metadata"]["name"]
+    shows(admin, path(parent), f"{name} Cordoned", "No target differs")
+    stage.api.merge_patch(targets[0], {"data": {"v": "edited"}}).expect(200)
+    for target in targets[1:]:
+        stage.delete(target)
+
+    assert press(admin, admin.get(path(parent, "reconcile")), "reconcile").status_code == 303
+    shows(admin, path(parent), f"{name} Drifted", f"1 target different (ConfigMap {stage.home}/c00)", "before the cordon")
+    shows(
+        admin,
+        f"{path(parent)}?changes=1",
+        f"c00 in {stage.home} FieldTaken @ .data.v (set by",
+        f"create ConfigMap c11 in {stage.home}",
+    )
+    shows(admin, f"/resources?q={name}", "Drifted 12 targets")
+    shows(admin, "/namespaces", f"{stage.home} Cordoned 12 targets {name} GlobalTenantResource Drifted")
+    assert stage.read(targets[0])["data"] == {"v": "edited"}
+
+
+@pytest.mark.e2e
+def test_namespaces_have_a_good_state_only_for_a_user_who_reads_all_parents(stage, sign_in):
+    stage.manager()
+    good, bad, unserved = (stage.namespace(word) for word in ("a", "z", "unserved"))
+    stage.create(config_map("taken", namespace=bad))
+    targets = group(config_map("taken"), config_map("free"), namespaceNames={"include": [good, bad]})
+    stage.ready(stage.global_resource("baseline", targets, scope="AllNamespaces"), "False")
+    targets, nobody = group(config_map("x"), namespaceNames={"include": [unserved]}), {"name": "nobody", "namespace": stage.home}
+    stage.ready(stage.global_resource("blocked", targets, scope="AllNamespaces", serviceAccount=nobody), "False")
+    page = shows(sign_in(), "/namespaces", f"{bad} Failed 2 targets", f"{good} Ready 2 targets", f"{unserved} Failed").text
+    assert page.index(f'id="namespace-{bad}"') < page.index(f'id="namespace-{good}"')
+
+    partial = sign_in("partial", READ, resources=["namespaces", "globaltenantresources"])
+    page = shows(partial, "/namespaces", f"{bad} Failed at least 2 targets", f"{good} Unknown at least 2 targets").text
+    assert "state good" not in page
+
+
+@pytest.mark.e2e
+def test_request_access_opens_on_the_offers_and_only_a_reviewer_gets_review(permits, stage, sign_in):
+    stage.manager(permits=True)
+    template = permits.template(defaultDuration="1h")
+    form = f"/request/{permits.home}/{template['kind']}/{template['metadata']['name']}"
+    reader, requester = sign_in("reader", READ), sign_in("requester", READ)
+    permits.requester("requester")
+    assert form in shows(requester, "/request", f"local in {permits.home}").text
+    assert form not in shows(reader, "/request", "No templates for you").text
+
+    permit, reviewer = permits.asked(template, by=stage.name("requester")), sign_in("reviewer", READ)
+    permits.reviewer("reviewer")
+    address = f"/overview?namespace={permits.home}"
+    pages = [shows(user, address, permit["metadata"]["name"]).text for user in (reviewer, requester, reader)]
+    assert ["Review…" in page for page in pages] == [True, False, False]
