@@ -262,7 +262,12 @@ def test_a_cordoned_parent_compares_on_request_and_lists_each_drifted_target(sta
     for target in targets[1:]:
         stage.delete(target)
 
-    assert press(admin, admin.get(path(parent, "reconcile")), "reconcile").status_code == 303
+    def compared():
+        """The watch of the targets may deliver a deletion after the request."""
+        assert press(admin, admin.get(path(parent, "reconcile")), "reconcile").status_code == 303
+        return "11 targets missing" in stage.condition(parent, "Drifted")["message"]
+
+    eventually(compared)
     shows(admin, path(parent), f"{name} Drifted", f"1 target different (ConfigMap {stage.home}/c00)", "before the cordon")
     shows(
         admin,
