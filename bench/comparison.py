@@ -20,7 +20,7 @@ from tests.support.programs import Unavailable
 PARTS = {
     "wide": "the fan-out of one wide parent",
     "peer": "wide, and the same ConfigMaps with Flux's ssa package and in a cluster without admission policies",
-    "day2": "wide, then a spec edit, a resync and the deletion",
+    "day2": "wide, then a spec edit, a resync with and without a cordon, and the deletion",
     "secret": "a rotated Secret",
     "restart": "a rotated Secret with policy.restart, and a Deployment in each of half as many namespaces as --size",
     "small": "the fan-out of half as many small parents as --size",

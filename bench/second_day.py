@@ -1,4 +1,4 @@
-"""Measures day-2 operations on a wide parent: a spec edit, a resync, its deletion, and a rotated Secret.
+"""Measures day-2 operations on a wide parent: a spec edit, a resync, a cordon, its deletion, and a rotated Secret.
 
 Each measurement has a counterpart for the bare loop, with the same sequence of timed blocks.
 """
@@ -42,11 +42,14 @@ def _rotation(shape: Shape) -> str:
 
 
 async def config_maps(run: Run, note: Note) -> None:
-    """Measure a spec edit, a resync and the deletion of the Ready parent."""
+    """Measure a spec edit, a resync with and without a cordon, and the deletion of the Ready parent."""
     shape, changed = run.shape, f"settings-{run.shape.targets - 1}"
     async with run.controller() as process:
         note(_edit(shape), await _changes(run, process, CONFIG_MAPS, changed, lambda text: shape.parents(text=text)[0]))
         note(f"A resync of {shape.size} unchanged targets", await _resync(run, process))
+        await _set_spec(run, process, cordoned=True)
+        note(f"A resync of {shape.size} unchanged targets of a cordoned parent", await _resync(run, process))
+        await _set_spec(run, process, cordoned=False)
         async with run.meter.measuring(process) as cost:
             await _delete(run)
         figures = {RATE: shape.size / cost.seconds, "peak memory since the restart, MB": process.peak()}
@@ -166,18 +169,18 @@ async def _first_event(run: Run, resource: Resource, namespace: str, name: str, 
 
 async def _resync(run: Run, process: Process) -> dict[str, float]:
     """The figures of one resync. The servers' CPU time includes the idle seconds before it."""
-    await _set_resync(run, process, f"{RESYNC}s")
+    await _set_spec(run, process, resyncPeriod=f"{RESYNC}s")
     async with run.meter.counting(process) as cost:
         before = process.reconciles()
         await asyncio.sleep(RESYNC * 1.1)  # the controller adds up to a tenth
     reconciles, ended = process.reconciles() - before, perf_counter()
-    await _set_resync(run, process, "10m")
+    await _set_spec(run, process, resyncPeriod="10m")
     await asyncio.sleep(ended + RESYNC * 1.1 - perf_counter())  # the next resync may still be queued
     return {"reconciles, which must be 1": reconciles} | cost.each(run.shape.size) | requests(cost)
 
 
-async def _set_resync(run: Run, process: Process, period: str) -> None:
-    await run.stand.cluster.merge_patch(PARENTS, "", "bench", {"spec": {"resyncPeriod": period}}, manager="bench")
+async def _set_spec(run: Run, process: Process, **fields: object) -> None:
+    await run.stand.cluster.merge_patch(PARENTS, "", "bench", {"spec": fields}, manager="bench")
     await run.meter.idle(process)
 
 

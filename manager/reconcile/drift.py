@@ -17,22 +17,22 @@ from policy.plan.drift import Difference, Drift, difference_of
 
 async def compare_if_due(ctx: ReconcileContext, state: ParentState) -> Result:
     """Update `state.drift` after an edit, for a request, and once in each resync period."""
-    parent, now = state.parent, ctx.clock.now()
+    parent = state.parent
     if not (parent.traits.has_groups and parent.traits.in_controller):
         return Result()
     try:
         resync = parent.intent().resync
     except Invalid:  # the comparison reports it
         resync = 0.0
-    if state.drift is None or state.request.running or state.drift.is_due(parent.generation, now, resync):
+    if state.drift is None or state.request.running or state.drift.is_due(parent.generation, ctx.clock.now(), resync):
         found: dict[Key, Difference] = {}
         problems: list[Problem] = []
         try:
             await _compare(ctx, state, found, problems)
         except Problem as problem:
             problems.insert(0, problem)
-        state.drift = Drift.of(parent.generation, now, found, problems)
-    return Result({WHOLE: resync - (now - state.drift.at).total_seconds()} if resync else {})
+        state.drift = Drift.of(parent.generation, ctx.clock.now(), found, problems)  # a long comparison must not follow itself
+    return Result({WHOLE: resync - (ctx.clock.now() - state.drift.at).total_seconds()} if resync else {})
 
 
 async def _compare(ctx: ReconcileContext, state: ParentState, found: dict[Key, Difference], problems: list[Problem]) -> None:
@@ -40,8 +40,10 @@ async def _compare(ctx: ReconcileContext, state: ParentState, found: dict[Key, D
     plan_ctx, intent = replace(ctx.scheduler.plan_context(state.parent), optimistic=False), state.parent.intent()
     units, reads, wanted = sorted(all_units(plan_ctx, state, intent)), Reads(), set[Key]()
     size = forecast_size(intent, state.records, state.inventory.layout)
+    # A request often follows an edit at once, and no later watch event corrects its answer.
+    fresh = frozenset(state.records if state.request.running else ())
     for at in range(0, len(units), size):
-        request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
+        request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]), fresh)
         proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
         wanted |= proposal.wanted
         problems += (failure.problem for failure in proposal.problems)

@@ -59,7 +59,6 @@ def test_it_compares_at_the_resync_and_on_request(stage):
     assert [each.path for each in manager.sent[before:] if each.writes and "/leases" not in each.path] == []
 
     stage.api.delete(config_map("a", namespace=first)).expect(200)
-    manager.idle()
     stage.api.merge_patch(parent, {"metadata": {"annotations": {REQUEST_RECONCILE: "1"}}}).expect(200)
     eventually(lambda: drift(stage, parent).startswith("2 targets missing"))
     stage.edit(parent, resources=[group(a, policy=OPEN)])

@@ -261,13 +261,8 @@ def test_a_cordoned_parent_compares_on_request_and_lists_each_drifted_target(sta
     stage.api.merge_patch(targets[0], {"data": {"v": "edited"}}).expect(200)
     for target in targets[1:]:
         stage.delete(target)
-
-    def compared():
-        """The watch of the targets may deliver a deletion after the request."""
-        assert press(admin, admin.get(path(parent, "reconcile")), "reconcile").status_code == 303
-        return "11 targets missing" in stage.condition(parent, "Drifted")["message"]
-
-    eventually(compared)
+    assert press(admin, admin.get(path(parent, "reconcile")), "reconcile").status_code == 303
+    eventually(lambda: "11 targets missing" in stage.condition(parent, "Drifted")["message"])
     shows(admin, path(parent), f"{name} Drifted", f"1 target different (ConfigMap {stage.home}/c00)", "before the cordon")
     shows(
         admin,
