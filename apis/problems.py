@@ -20,6 +20,7 @@ Messages name the object, the field and the fix. They never include the content 
 from collections.abc import Mapping
 from typing import NamedTuple, Self
 
+from apis.advice import plain_text, remedy_of, with_remedy
 from apis.reasons import Reason
 
 
@@ -29,18 +30,28 @@ class Problem(Exception):
     maybe_done = False
     """Whether the failed write, or an earlier attempt to send it, may have been executed."""
 
+    remedy = ""
+    """The end of the message that says what to do, if `advised` has made the message."""
+
     def __init__(self, reason: Reason, message: str) -> None:
-        super().__init__(message)
         self.reason = reason
-        self.message = message
+        self.message = plain_text(message)
+        self.remedy = remedy_of(message)
+        super().__init__(self.message)
 
     def __str__(self) -> str:
         return self.message
 
+    @property
+    def advice(self) -> str:
+        """The message with its remedy, for `prefixed` and `remedy_of`."""
+        return with_remedy(self.message, self.remedy)
+
     def reworded(self, message: str) -> Self:
         """A copy with another message."""
-        copy = type(self).__new__(type(self), message)
-        copy.__dict__.update(self.__dict__, message=message)
+        text = plain_text(message)
+        copy = type(self).__new__(type(self), text)
+        copy.__dict__.update(self.__dict__, message=text, remedy=remedy_of(message) or self.remedy)
         return copy
 
 

@@ -56,6 +56,7 @@ class Record:
     ok: bool = False
     reason: Reason = Reason.WAITING
     message: str = ""
+    remedy: str = field(default="", compare=False)  # the end of a failure's message; it is not stored, and may be outdated
     gone: str = ""  # when the removed object was first seen absent; it is read once more before the record is dropped
     generation: int = field(default=0, compare=False)  # the object's, after this replica's last apply; it is not stored
     change: PendingChange | None = None

@@ -4,6 +4,7 @@ import json
 from collections.abc import Collection, Mapping
 from dataclasses import field, replace
 
+from apis.advice import advised
 from apis.intent import Family, Identity, Intent
 from apis.kind import Parent
 from apis.meta import ACCOUNTS_NAMESPACE, GROUP, text_at
@@ -92,15 +93,15 @@ def resolve_account(named: Identity | None, namespace: str, accounts: Accounts, 
     """The ServiceAccount in `field`, or else `default` in `namespace`, or else the configured default. Raises Blocked."""
     chosen = named or (Identity(namespace, "default") if namespace else accounts.default)
     if chosen is None:
-        message = f"no ServiceAccount is set: set {field}, or start the controller with --default-service-account NAMESPACE/NAME"
-        raise Blocked(Reason.ACCOUNT_MISSING, message)
+        remedy = f"set {field}, or start the controller with --default-service-account NAMESPACE/NAME"
+        raise Blocked(Reason.ACCOUNT_MISSING, advised("no ServiceAccount is set", remedy))
     allowed = chosen in accounts.allowed or chosen == accounts.default
     if chosen.namespace in accounts.guarded and not allowed:
         # A namespaced parent can name only the ServiceAccounts of its own namespace.
         remedy = "create the parent in another namespace" if namespace else f"name another one in {field}"
-        message = (
-            f"ServiceAccount {chosen.namespace}/{chosen.name} is in a reserved namespace: {remedy}, "
-            f"or allow it with --allow-service-account {chosen.namespace}/{chosen.name}"
+        message = advised(
+            f"ServiceAccount {chosen.namespace}/{chosen.name} is in a reserved namespace",
+            f"{remedy}, or allow it with --allow-service-account {chosen.namespace}/{chosen.name}",
         )
         raise Blocked(Reason.ACCOUNT_REFUSED, message)
     return chosen
@@ -146,7 +147,7 @@ def impersonation_denial(account: Identity, home: str, accounts: Accounts, field
     if not accounts.impersonation:  # the roles may not be the chart's
         allow = "grant it the verbs get and impersonate on that ServiceAccount (chart value `impersonation`)"
     remedy = f"{other} and run `copyhold apply`, or {allow}" if other else allow
-    return f"the controller may not impersonate ServiceAccount {named}: {remedy}"
+    return advised(f"the controller may not impersonate ServiceAccount {named}", remedy)
 
 
 def line_to_allow(account: Identity, accounts: Accounts) -> str:

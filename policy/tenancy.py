@@ -8,6 +8,7 @@ from fnmatch import fnmatchcase
 from itertools import chain
 
 from apis import capsule
+from apis.advice import advised
 from apis.intent import Family, Group, Intent, ScopeKind
 from apis.meta import ACCOUNTS_NAMESPACE, TENANT_LABEL, Manifest
 from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailable
@@ -264,7 +265,7 @@ def _tenants(intent: Intent, world: Tenancy) -> tuple[str, ...]:
     if intent.scope.home:
         tenant = world.owner.get(intent.scope.home)
         if tenant is None:
-            message = f"namespace {intent.scope.home} belongs to no Tenant: {how_to_join(intent.scope.home, world)}"
+            message = advised(f"namespace {intent.scope.home} belongs to no Tenant", how_to_join(intent.scope.home, world))
             raise Blocked(Reason.NO_TENANT, f"{message}; {UNCLEAR}" if world.unclear else message)
         return (tenant,)
     return world.matching(intent.scope.tenants)
@@ -383,9 +384,11 @@ def check_reference(unit: Unit, namespace: str, world: Tenancy, place: str) -> N
     if world.owner.get(namespace) != unit.tenant:
         allowed = world.members(unit.tenant)
         listed = ", ".join(allowed[:20]) + (" ..." if len(allowed) > 20 else "")
-        message = (
+        message = advised(
             f"{place}: cross-namespace selection is not allowed: namespace {namespace} does not belong to tenant {unit.tenant} "
-            f"(allowed: {listed}); use one of these, or omit the namespace"
+            f"(allowed: {listed})",
+            "use one of these, or omit the namespace",
+            "; ",
         )
         raise Invalid(Reason.FOREIGN_NAMESPACE, message)
 

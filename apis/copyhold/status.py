@@ -220,6 +220,19 @@ class RenderFailure(Ruled):
     """The items of `forEach` that have this failure. The other items of these namespaces are applied and pruned."""
 
 
+class Failure(Ruled):
+    """One failure, or one wait for a confirmation."""
+
+    what: str
+    """What has failed."""
+    reason: str | None = None
+    """The reason of the target or the problem."""
+    cause: str | None = None
+    """Why it has failed. If several targets have the same cause, the text is that of the first."""
+    remedy: str | None = None
+    """What to do. It is absent if Copyhold has no advice, or if `cause` contains it."""
+
+
 class Status(Ruled):
     """The observed state of the object."""
 
@@ -236,6 +249,8 @@ class ResourceStatus(Status):
 
     summary: str | None = None
     """The message of the Ready condition, shortened for `kubectl get`."""
+    failures: tuple[Failure, ...] | None = None
+    """The first causes in the messages of the conditions `Ready` and `PruneBlocked`, in parts. Permits do not have it."""
     service_account: StatusAccount | None = None
     """The ServiceAccount that Copyhold impersonates for this object."""
     processed_items: tuple[ProcessedItem, ...] = ()

@@ -12,6 +12,7 @@ from typing import Any
 
 import orjson
 
+from apis.advice import advised
 from apis.meta import split_api_version
 from apis.problems import Blocked, Forbidden, Gone, Unavailable
 from apis.reasons import Reason
@@ -200,7 +201,7 @@ class Discovery:
             raise Blocked(Reason.KIND_UNKNOWN, f"{name}: the server does not serve this version of the kind; use {others}")
         served = [(each.api_version, each.kind) for versions in known.kinds.values() for each in versions]
         remedy = (written and did_you_mean_kind(*written, served)) or "install its CustomResourceDefinition or correct the name"
-        raise Blocked(Reason.KIND_UNKNOWN, f"{name}: the server has no such kind; {remedy}")
+        raise Blocked(Reason.KIND_UNKNOWN, advised(f"{name}: the server has no such kind", remedy, "; "))
 
     async def _recent(self) -> Catalogue:
         """The cached catalogue, reloaded if it is older than `REFRESH_INTERVAL` seconds."""

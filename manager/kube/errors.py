@@ -29,6 +29,7 @@ from typing import Any
 
 import orjson
 
+from apis.advice import advised
 from apis.problems import (
     REVERT,
     AlreadyExists,
@@ -321,11 +322,11 @@ _QUOTA = re.compile(r"is forbidden: exceeded quota: \S+, requested: (\S+), used:
 def _forbidden(answer: _Answer) -> Problem:
     if answer.text.endswith(_CRD_TERMINATING):
         why = "install the CustomResourceDefinition again after its deletion, or remove the target"
-        return Blocked(Reason.KIND_UNKNOWN, f"{answer.message}: {why}")
+        return Blocked(Reason.KIND_UNKNOWN, advised(answer.message, why))
     if quota := _QUOTA.search(answer.text):
         requested, used, limits = (dict(one.partition("=")[::2] for one in part.split(",")) for part in quota.groups())
         amounts = {name: (requested[name], used.get(name, ""), limits.get(name, "")) for name in requested}
-        return QuotaExceeded(f"{answer.message}: raise the quota, or reduce its use in the namespace", amounts)
+        return QuotaExceeded(advised(answer.message, "raise the quota, or reduce its use in the namespace"), amounts)
     if denied := _IMPERSONATION.search(answer.text):
         name, user, namespace = denied.groups()
         return ImpersonationDenied(
@@ -356,7 +357,7 @@ def _unsupported(answer: _Answer) -> Problem:
     if answer.request.apply:
         why = "the server of this kind does not support server-side apply"
         remedy = "remove the target, and create the object with kubectl"
-        return Invalid(Reason.APPLY_UNSUPPORTED, f"{answer.request.subject}: {why}: {remedy}")
+        return Invalid(Reason.APPLY_UNSUPPORTED, advised(f"{answer.request.subject}: {why}", remedy))
     return Invalid(Reason.INVALID, answer.message)
 
 

@@ -8,6 +8,7 @@ from apis.kind import Parent
 from apis.meta import Manifest
 from apis.values import value_class
 from policy.kube.timestamps import parse_time
+from policy.plan.messages.parts import Failure
 
 GRACE = timedelta(minutes=1)
 """How long the controller may take to react before that is a finding."""
@@ -62,6 +63,7 @@ class Finding:
     places: Places = field(default_factory=Places)
     action: Action | None = None
     action_command: str = ""
+    failures: tuple[Failure, ...] = ()  # the controller's message in parts, which are shown in place of the headline
 
     @property
     def is_quoted(self) -> bool:

@@ -15,13 +15,12 @@ from policy.kube.contents import is_binding
 from policy.kube.timestamps import parse_time
 from policy.overview.states import State, state_of, unit_standings
 from policy.plan.messages.failures import some
+from policy.plan.messages.parts import NEED_CONFIRMATION, failures_in
 from policy.removal.confirmations import confirm_command
 from policy.rollout.progress import Phase, Progress
 
 SLOW = timedelta(minutes=15)
 """Work that lasts longer is a failure, as in the alert CopyholdParentNotReady."""
-
-_NEED_CONFIRMATION = (Reason.PRUNE_BLOCKED, Reason.CONFIRMATION_PENDING, Reason.RECREATE_BLOCKED)
 
 _WARNINGS = {
     Reason.REVOCATION_PENDING: Urgency.ACCESS,
@@ -97,7 +96,8 @@ def _warnings(parent: Parent, targets: ListedTargets, now: datetime) -> Iterator
             continue
         finding = of_condition(parent, condition, _WARNINGS[reason], kubectl("describe", parent), _places(targets, reason))
         if reason == Reason.PRUNE_BLOCKED:
-            finding = replace(finding, command=confirm_command(parent), action=Action.CONFIRM)
+            parts = failures_in(parent.status, confirmations=True)
+            finding = replace(finding, command=confirm_command(parent), action=Action.CONFIRM, failures=parts)
         elif reason == Reason.CONDITION_NOT_MET:
             finding = replace(finding, command=f"copyhold plan {parent.argument}")
         yield finding
@@ -116,7 +116,7 @@ def _causes(record: Record, condition: str) -> bool:
         return is_binding(record.key) and not record.ok
     if condition == Reason.CONDITION_NOT_MET:
         return record.is_delayed
-    return record.reason in (_NEED_CONFIRMATION if condition == Reason.PRUNE_BLOCKED else (condition,))
+    return record.reason in (NEED_CONFIRMATION if condition == Reason.PRUNE_BLOCKED else (condition,))
 
 
 def _edited_at(parent: Parent) -> datetime:
@@ -158,7 +158,8 @@ def _unready(parent: Parent, targets: ListedTargets, now: datetime, *, awaits_us
         return
 
     is_blocked = reason not in (Reason.FAILED, Reason.UNHEALTHY)
-    failed = [each for each in targets.records if state_of(each) is State.FAILED and each.reason not in _NEED_CONFIRMATION]
+    failed = [each for each in targets.records if state_of(each) is State.FAILED and each.reason not in NEED_CONFIRMATION]
     units = [unit for unit, standing in unit_standings(parent.status).items() if standing.state is State.FAILED]
     if is_blocked or failed or units or not awaits_user:
-        yield of_condition(parent, ready, Urgency.FAILED, command, targets.places(() if is_blocked else failed, units))
+        finding = of_condition(parent, ready, Urgency.FAILED, command, targets.places(() if is_blocked else failed, units))
+        yield replace(finding, failures=failures_in(parent.status))

@@ -12,6 +12,7 @@ from policy.findings.finding import GRACE, Action, Finding, Urgency, changed_at,
 from policy.findings.places import ListedTargets
 from policy.health.rules import is_awaited
 from policy.kube.conditions import ready_of
+from policy.plan.messages.parts import failures_in
 from policy.rollout.advance import wave_deadline
 from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 from policy.rollout.steering import command, obstacle
@@ -32,6 +33,7 @@ def rollout_findings(parent: Parent, targets: ListedTargets, now: datetime) -> I
     if progress.phase is Phase.HALTED:
         places = targets.places(units=progress.health.unaccepted | progress.pending)
         halt = of_condition(parent, ready, Urgency.FAILED, f"copyhold explain {parent.argument}", places)
+        halt = replace(halt, failures=failures_in(parent.status))
         yield replace(halt, reason=Reason.ROLLOUT_HALTED, action=Action.RESUME, action_command=command("resume", parent) + only)
     elif Requests.of(parent.annotations).paused:
         yield finding(

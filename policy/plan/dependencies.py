@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence, Set
 
+from apis.advice import advised
 from apis.kind import Parent
 from apis.parts import is_part, is_shared_with_spec, split_part
 from apis.problems import Blocked, Invalid
@@ -43,10 +44,14 @@ def check_dependencies(
     """
     cycle = _cycle(name, graph)
     if cycle:
-        raise Invalid(Reason.DEPENDENCY_CYCLE, f"spec.dependsOn has a cycle: {' -> '.join(cycle)}: remove one of these entries")
+        raise Invalid(
+            Reason.DEPENDENCY_CYCLE, advised(f"spec.dependsOn has a cycle: {' -> '.join(cycle)}", "remove one of these entries")
+        )
     for other in depends_on:
         if other not in graph:
-            raise Blocked(Reason.DEPENDENCY_NOT_READY, f"spec.dependsOn: {other} does not exist: create it, or remove the entry")
+            raise Blocked(
+                Reason.DEPENDENCY_NOT_READY, advised(f"spec.dependsOn: {other} does not exist", "create it, or remove the entry")
+            )
         if not ready.get(other, False):
             raise Blocked(Reason.DEPENDENCY_NOT_READY, f"spec.dependsOn: {other} is not Ready yet")
 

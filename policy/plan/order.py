@@ -4,6 +4,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from apis.advice import advised
 from apis.meta import RBAC, Key, Manifest
 from apis.problems import Invalid
 from apis.reasons import Reason
@@ -181,4 +182,4 @@ def _duplicate_message(first: Desired, second: Desired, clash: str) -> str:
     if first.unit != second.unit:  # one source can be rendered twice, so name the units to tell the two apart
         here = f"{here} for {first.unit}"
         there = f"{there} for {second.unit}"
-    return f"{first.ref} is rendered by {here} and by {there}, which differ in {clash}: rename one, or make them equal"
+    return advised(f"{first.ref} is rendered by {here} and by {there}, which differ in {clash}", "rename one, or make them equal")

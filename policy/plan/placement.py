@@ -4,6 +4,7 @@ from collections.abc import Collection
 from dataclasses import replace
 from sys import intern
 
+from apis.advice import advised
 from apis.intent import NO_GROUP, Creation, Deletion, GroupRef, Policy, ScopeKind, WriteOptions
 from apis.meta import Manifest, Ref
 from apis.parts import item_key
@@ -135,10 +136,10 @@ def place(
     own_unit = (ref.group, ref.kind, ref.name) == ("", "Namespace", where.unit.namespace)
     if own_unit and where.policy.creation is Creation.TAKE_OVER:
         why = "creation: TakeOver would delete the namespace when it is no longer selected"
-        raise Invalid(Reason.INVALID, f"{what}: {why}: move this target to a group with creation: Merge")
+        raise Invalid(Reason.INVALID, advised(f"{what}: {why}", "move this target to a group with creation: Merge"))
     if where.policy.restart and not has_values(ref.key):
         why = "policy.restart applies only to Secrets and ConfigMaps"
-        raise Invalid(Reason.INVALID, f"{what}: {why}: move this target to a group without it")
+        raise Invalid(Reason.INVALID, advised(f"{what}: {why}", "move this target to a group without it"))
     _check_plain(manifest, what)
     _check_merged(manifest, where.policy, what)
 
@@ -205,7 +206,7 @@ def _check_merged(manifest: Manifest, policy: Policy, what: str) -> None:
     """Reject a path in `mergeLists` whose value is not a list. The path may be absent in some targets of the group."""
     for path in policy.merge_lists:
         if not isinstance(at(manifest, steps(path)), list | None):
-            raise Invalid(Reason.INVALID, f"{what}: {path} is not a list: remove it from policy.mergeLists")
+            raise Invalid(Reason.INVALID, advised(f"{what}: {path} is not a list", "remove it from policy.mergeLists"))
 
 
 def _check_plain(manifest: Manifest, what: str) -> None:
@@ -219,9 +220,9 @@ def _check_plain(manifest: Manifest, what: str) -> None:
 def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
     if not served.namespaced:
         if where.namespaced_parent and not where.trusted:
-            message = (
-                f"{what}: cluster-scoped kind {ref.api_version}/{ref.kind} is not allowed in a TenantResource: "
-                "ask an administrator to use a GlobalTenantResource"
+            message = advised(
+                f"{what}: cluster-scoped kind {ref.api_version}/{ref.kind} is not allowed in a TenantResource",
+                "ask an administrator to use a GlobalTenantResource",
             )
             raise Invalid(Reason.CLUSTER_SCOPED, message)
         return ""
@@ -231,17 +232,15 @@ def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
         if ref.namespace and ref.namespace != where.unit.namespace:
             remedy = _SELECT_NAMESPACES if where.namespaced_parent else _USE_FOR_EACH
             remedy = "remove it from the Template" if where.trusted else remedy
-            message = (
-                f"{what}: metadata.namespace is {ref.namespace}, but the target is rendered for namespace "
-                f"{where.unit.namespace}: {remedy}"
-            )
+            cause = f"metadata.namespace is {ref.namespace}, but the target is rendered for namespace {where.unit.namespace}"
+            message = advised(f"{what}: {cause}", remedy)
             raise Invalid(Reason.FOREIGN_NAMESPACE, message)
         return where.unit.namespace
     if not ref.namespace and where.item and (beside := item_key(where.item).namespace):
         return beside
     if not ref.namespace:
         why = "the owner is cluster-scoped" if where.library else f"scope {where.scope} has no default namespace"
-        raise Invalid(Reason.INVALID, f"{what}: metadata.namespace is missing: set it, because {why}")
+        raise Invalid(Reason.INVALID, advised(f"{what}: metadata.namespace is missing", f"set it, because {why}"))
     return ref.namespace
 
 

@@ -4,6 +4,7 @@ from dataclasses import replace
 from datetime import datetime
 from operator import attrgetter
 
+from apis.advice import advised, plain_text, prefixed, remedy_of
 from apis.intent import Creation
 from apis.problems import Conflict, Forbidden, Gone, Invalid, Problem, Rejected, Stale, TooLarge
 from apis.reasons import KEPT, Reason
@@ -201,9 +202,7 @@ def _settle_unwanted(decision: Decision, owner: Owner) -> Record | None:
     if waits and (owner.blocks_namespace or decision.key in owner.blocks):
         return None  # otherwise the parent would delay the deletion of its namespace, or of that very target
     postponed = decision.reason == Reason.ROLLOUT_PENDING and (record.ok or record.reason == Reason.PRUNE_BLOCKED)
-    return replace(
-        record, ok=waits or postponed or decision.reason in KEPT, reason=decision.reason, message=_cut(decision.message)
-    )
+    return replace(failed(record, decision.reason, decision.message), ok=waits or postponed or decision.reason in KEPT)
 
 
 def _never_created(record: Record, reading: bool | Problem) -> bool:
@@ -251,7 +250,7 @@ def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Recor
         case Reason.FOREIGN | Reason.PROTECTED | Reason.TAKEN_OVER | Reason.FIELD_TAKEN | Reason.CONTROLLER_TAKEN:
             return _after_conflict(decision, desired, placed, owner)
         case _:
-            return replace(placed, ok=False, reason=decision.reason, message=_cut(decision.message))
+            return failed(placed, decision.reason, decision.message)
 
 
 def _after_unmet_condition(decision: Decision, desired: Desired, record: Record, owner: Owner) -> Record:
@@ -288,7 +287,7 @@ def _after_conflict(decision: Decision, desired: Desired, record: Record, owner:
         record = replace(record, uid="", created=False, pending=False)
 
     basis = conflict_basis(desired, live, decision.item.offered_by) if live is not None else ""
-    return replace(record, seen=basis, ok=False, reason=decision.reason, message=_cut(decision.message))
+    return replace(failed(record, decision.reason, decision.message), seen=basis)
 
 
 def _has_applied(record: Record, desired: Desired, live: Live | None) -> bool:
@@ -300,7 +299,7 @@ def _after_failure(decision: Decision, owner: Owner, problem: Problem) -> Record
     desired = decision.item.desired
     if desired is None:
         record = decision.item.record
-        return None if record is None else replace(record, ok=False, reason=problem.reason, message=_cut(str(problem)))
+        return None if record is None else failed(record, problem.reason, problem.advice)
     record = decision.item.record or first_record(desired)
     if isinstance(problem, Forbidden) and problem.namespace_terminating and not owner.final:
         return replace(record, ok=True, reason=Reason.TERMINATING, message="") if record.uid else None
@@ -311,13 +310,10 @@ def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: 
     record = decision.item.record or first_record(desired)
     live = decision.item.live
     return replace(
-        attributed(record, desired),
+        failed(attributed(record, desired), _failure_reason(problem), _failure_message(problem, decision.item, desired, owner)),
         account=record.account or owner.account,
         pending=record.pending or (_adds_object(decision, owner) and _may_have_landed(problem)),
         seen=conflict_basis(desired, live, decision.item.offered_by) if problem.reason in TRIED and live is not None else "",
-        ok=False,
-        reason=_failure_reason(problem),
-        message=_cut(_failure_message(problem, decision.item, desired, owner)),
         note=record.note if live is not None else "",
     )
 
@@ -340,10 +336,10 @@ def _may_have_landed(problem: Problem) -> bool:
 
 def _failure_message(problem: Problem, item: Item, desired: Desired, owner: Owner) -> str:
     if isinstance(problem, Gone) and problem.what == "namespace":
-        return f"{problem}: create the namespace"
+        return advised(str(problem), "create the namespace")
     if _may_be_due_to_clients(problem, item, owner):
-        return f"{problem}; {OTHER_CLIENTS}"
-    return _conflict_message(problem, item, desired, owner) if isinstance(problem, Conflict) else str(problem)
+        return advised(str(problem), OTHER_CLIENTS, "; ")
+    return _conflict_message(problem, item, desired, owner) if isinstance(problem, Conflict) else problem.advice
 
 
 def _may_be_due_to_clients(problem: Problem, item: Item, owner: Owner) -> bool:
@@ -359,10 +355,15 @@ def _conflict_message(problem: Conflict, item: Item, desired: Desired, owner: Ow
     held = "; ".join(f"{field} is owned by field manager {manager!r}" for field, manager in sorted(problem.fields.items()))
     deleted = deleted_parents(item, item.live, owner) if item.live is not None and not owner.temporary else set()
     if blocking := {uid for uid in deleted if any(manager.endswith(f"/{uid}") for manager in problem.fields.values())}:
-        return f"{held}: {left_behind(blocking, field_taken(desired, (), permit=False))}"
+        return prefixed(f"{held}: ", left_behind(blocking, field_taken(desired, (), permit=False)))
     local = [hold.manager for hold in item.lower]
-    return f"{held}: {field_taken(desired, problem.fields.values(), permit=owner.temporary, local=local)}"
+    return advised(held, field_taken(desired, problem.fields.values(), permit=owner.temporary, local=local))
+
+
+def failed(record: Record, reason: Reason, message: str) -> Record:
+    """The record with this failure. It keeps the remedy of the message apart."""
+    return replace(record, ok=False, reason=reason, message=_cut(message), remedy=remedy_of(message) or record.remedy)
 
 
 def _cut(message: str) -> str:
-    return cut(message, MESSAGE_LIMIT)
+    return cut(plain_text(message), MESSAGE_LIMIT)

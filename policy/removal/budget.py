@@ -5,6 +5,7 @@ from dataclasses import field, replace
 from datetime import datetime
 from functools import partial
 
+from apis.advice import advised
 from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Key
 from apis.reasons import Reason
@@ -162,7 +163,7 @@ def budget(
     if deletions:
         why += f"; the data is in {some(sorted(str(removal.key) for removal in filter(deletes_data, removals)))}"
     remedy = f"to confirm exactly these removals, {how_to_confirm(command)}{digest}"
-    return BudgetVerdict(False, digest, f"{why}: {remedy}")
+    return BudgetVerdict(False, digest, advised(why, remedy))
 
 
 def _excess(planned: int, total: int, gone: int, what: str) -> str:

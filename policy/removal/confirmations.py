@@ -65,6 +65,13 @@ def how_to_confirm(command: str) -> str:
     return f"run `{command}`, or {annotate}" if command else annotate
 
 
+def how_to_keep(parent: Parent) -> str:
+    """The alternative to the confirmation of a deletion."""
+    if parent.deleting and parent.argument:
+        return f"to keep them, set deletion: Orphan in their groups, or run `copyhold delete {parent.argument} --keep`"
+    return "to keep an old target, render it with deletion: Orphan"
+
+
 def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]:
     """The type and the message of a condition for each cause that delays a deletion."""
     annotate = how_to_confirm(confirm_command(parent))
@@ -73,10 +80,7 @@ def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]
             yield reason, _keeping_message(kept)
     if kept := list(records.with_reason(Reason.CONFIRMATION_PENDING)):
         remedy = f"to confirm exactly these deletions, and lose any data in them, {annotate}{waiting_digest(parent, kept)}"
-        keep = "to keep an old target, render it with deletion: Orphan"
-        if parent.deleting and parent.argument:
-            keep = f"to keep them, set deletion: Orphan in their groups, or run `copyhold delete {parent.argument} --keep`"
-        yield Reason.PRUNE_BLOCKED, f"{_keeping_message(kept)}; {keep}; {remedy}"
+        yield Reason.PRUNE_BLOCKED, f"{_keeping_message(kept)}; {how_to_keep(parent)}; {remedy}"
     if kept := list(records.with_reason(Reason.REPLACEMENT_PENDING)):
         remedy = f"if the old objects are in the way, {annotate}{waiting_digest(parent, kept)}"
         yield Reason.REPLACEMENT_PENDING, f"{_keeping_message(kept)}; {remedy}"

@@ -5,12 +5,13 @@ from dataclasses import replace
 from enum import StrEnum
 from typing import NamedTuple
 
+from apis.advice import advised, remedy_of, with_remedy
 from apis.meta import Key, Manifest, Ref
 from apis.reasons import Reason
-from apis.record import MESSAGE_LIMIT, Record
+from apis.record import Record
 from policy.health.rules import Health, judge
-from policy.kube.conditions import cut
 from policy.plan.messages.failures import some
+from policy.plan.records import failed
 from policy.restart.workloads import never_rolls, tests_data, title, why_held
 from policy.ssa.payload import Desired, digest_of
 
@@ -88,7 +89,7 @@ def with_restart(desired: Desired, before: Record | None, record: Record, versio
 def unfinished(record: Record, message: str, *, waits: bool) -> Record:
     """Without `policy.wait`, the target stays Ready, so that no team can stop the other namespaces."""
     reason = Reason.PROGRESSING if waits else Reason.RESTART_PENDING
-    return replace(record, ok=not waits, reason=reason, message=cut(message, MESSAGE_LIMIT))
+    return replace(failed(record, reason, message), ok=not waits)
 
 
 def after_restart(record: Record, users: Sequence[Manifest], *, waits: bool, is_in_wave: bool, others_wait: bool) -> Record:
@@ -102,11 +103,13 @@ def after_restart(record: Record, users: Sequence[Manifest], *, waits: bool, is_
     if unready := [(each, health) for each, health in judged if health.reason is not Reason.SUCCEEDED]:
         workload, health = min(unready, key=lambda pair: pair[1].reason is not Reason.UNHEALTHY)
         others = f" ({len(unready) - 1} more of its workloads are not ready)" if unready[1:] else ""
-        message = cut(f"{_cause(workload, health, record.key)}{others}", MESSAGE_LIMIT)
-        return replace(awaited, ok=False, reason=health.reason, message=message)
+        cause = _cause(workload, health, record.key)
+        return failed(awaited, health.reason, with_remedy(cause + others, remedy_of(cause) + others))
     if waits and is_in_wave and others_wait and testing < witnesses:  # its team may have reacted to a failure
         cause = f"{witnesses - testing} of its restarted workloads were rolled back, paused, scaled to zero or removed"
-        return unfinished(awaited, f"{cause}, so the new data is not tested: revert it, or start them again", waits=True)
+        return unfinished(
+            awaited, advised(f"{cause}, so the new data is not tested", "revert it, or start them again"), waits=True
+        )
 
     held = list(filter(None, map(why_held, users)))
     if not (waits and is_in_wave and users):
@@ -119,4 +122,4 @@ def _cause(workload: Manifest, health: Health, target: Key) -> str:
     is_ordered = workload["spec"].get("podManagementPolicy") == "OrderedReady"
     stuck = ", and after a revert `kubectl delete pod` for one that has failed" if is_ordered else ""
     cause = f"{health.cause}: {health.detail}" if health.detail else health.cause
-    return f"{title(workload)} is not ready after its restart: {cause}: run `kubectl describe {pods}`{stuck}"
+    return advised(f"{title(workload)} is not ready after its restart: {cause}", f"run `kubectl describe {pods}`{stuck}")

@@ -64,14 +64,20 @@ def user_step(progress: Progress, parent: Parent) -> list[str]:
 
 def halt_remedy(progress: Progress) -> str:
     """The other changes that wait, and how to end the halt."""
-    others = sorted(progress.halt.others) if progress.halt else []
-    waiting = f"other changes wait too ({some(others, MAX_NAMES)}), unless their group has policy.rollout: Immediate; "
-    remedy = f"correct or revert the change, or continue with the annotation {RESUME_ROLLOUT}={progress.token}"
+    notes, remedy = halt_parts(progress, f"continue with the annotation {RESUME_ROLLOUT}={progress.token}")
+    return "; ".join([*notes, remedy])
+
+
+def halt_parts(progress: Progress, resuming: str) -> tuple[list[str], str]:
+    """The two parts of `halt_remedy`, with these words for a resume."""
+    notes = []
+    if joined := sorted(progress.backlog.joined):
+        notes.append(f"{some(joined)} joined during the halt and did not get the failed targets")
+    if others := sorted(progress.halt.others if progress.halt else ()):
+        notes.append(f"other changes wait too ({some(others, MAX_NAMES)}), unless their group has policy.rollout: Immediate")
     if progress.health.unaccepted <= progress.health.forbidden:
-        remedy = "the rollout continues when this cause is removed"  # a missing permission, or a full quota
-    joined = sorted(progress.backlog.joined)
-    withheld = f"{some(joined)} joined during the halt and did not get the failed targets; " if joined else ""
-    return f"{withheld}{waiting if others else ''}{remedy}"
+        return notes, "the rollout continues when this cause is removed"  # a missing permission, or a full quota
+    return notes, f"correct or revert the change, or {resuming}"
 
 
 def missing_targets(records: RecordIndex) -> str:

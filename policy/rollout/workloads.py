@@ -50,8 +50,11 @@ def _is_available_at_once(manifest: Manifest) -> bool:
 
 def pod_hint(unhealthy: Iterable[Key]) -> str:
     """How to inspect the Pods of the first workload among these targets, or "" if there is none."""
-    key = min((key for key in unhealthy if key.group == "apps" and key.kind in WORKLOADS), default=None)
-    if key is None:
-        return ""
-    # `describe` matches the prefix of a name, so it needs no selector.
-    return f"the new Pods are not available: run `kubectl describe pods {key.name}- --namespace {key.namespace}`"
+    key = min(filter(pod_remedy, unhealthy), default=None)
+    return "" if key is None else f"the new Pods are not available: {pod_remedy(key)}"
+
+
+def pod_remedy(key: Key) -> str:
+    """How to inspect the Pods of a target, or "" if it is no workload. `describe` matches the prefix of a name."""
+    is_workload = key.group == "apps" and key.kind in WORKLOADS
+    return f"run `kubectl describe pods {key.name}- --namespace {key.namespace}`" if is_workload else ""

@@ -61,7 +61,7 @@ STORED = {
     "policy": Policy(**STORED_POLICY),
     "change": PendingChange(**CHANGE),
 }
-UNSTORED = {"generation"}
+UNSTORED = {"generation", "remedy"}
 
 RECORDS = {
     "all": Record(**STORED),

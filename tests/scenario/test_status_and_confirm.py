@@ -117,7 +117,8 @@ def test_the_commands_of_a_halt_and_a_manual_stage_show_the_change_and_do_not_sp
     halt = user.finds(fleet.parent, "RolloutHalted")
     assert "taken" in user.run(halt["command"], None)
     printed = user.run(f"status -n {fleet.spaces[0]}", 4)
-    assert "".join(halt["summary"].split()) in "".join(printed.replace("|", "").split())
+    expected = (*(text for failure in halt["failures"] for text in failure.values()), halt["actionCommand"])
+    assert [text for text in expected if "".join(text.split()) not in "".join(printed.replace("|", "").split())] == []
     assert not stage.read(fleet.parent)["metadata"]["annotations"].keys() - {PROMOTE_ROLLOUT}
 
     reviewed = waiting["actionCommand"].replace("promote", "resume")

@@ -128,6 +128,7 @@ def _document(finding: Finding) -> Manifest:
         "reason": finding.reason,
         "summary": finding.summary,
         "detail": finding.detail,
+        "failures": [each._asdict() for each in finding.failures],
         "since": format_time(finding.since) if finding.since else "",
         "namespaces": list(finding.places.names),
         "namespacesComplete": finding.places.complete,

@@ -13,6 +13,7 @@ from manager.transport.agent import VERSION
 from policy.findings.coverage import Coverage
 from policy.findings.finding import Finding, Urgency
 from policy.plan.messages.failures import counted, some
+from policy.plan.messages.parts import Failure
 
 WIDTH = 100
 DETAIL_LINES = 3
@@ -94,8 +95,11 @@ def _controller(controller: ControllerHealth) -> Iterator[Line]:
 def _finding(finding: Finding, now: datetime, *, whole: bool) -> Iterator[Line]:
     age = f", for {span(max(now - finding.since, timedelta()))}" if finding.since else ""
     yield from _wrapped(f"{finding.subject}{age}", _STYLES[finding.urgency], first=finding.urgency.name.ljust(len(_INDENT)))
-    indent = _QUOTE if finding.is_quoted else _INDENT
-    yield from _wrapped(finding.summary, "", first=indent, others=indent)
+    for failure in finding.failures:
+        yield from _failure(failure)
+    if not finding.failures:
+        indent = _QUOTE if finding.is_quoted else _INDENT
+        yield from _wrapped(finding.summary, "", first=indent, others=indent)
     names = finding.places.names
     if names and names != (finding.subject.namespace,):
         others = "" if finding.places.complete else ", and maybe others"
@@ -104,7 +108,17 @@ def _finding(finding: Finding, now: datetime, *, whole: bool) -> Iterator[Line]:
     if not finding.is_quoted:
         yield from _wrapped(finding.detail, "dim", first=_QUOTE, others=_QUOTE, most=None if whole else DETAIL_LINES)
     yield from _wrapped(finding.remedy, "")
+    if finding.failures and finding.action_command:
+        yield from _wrapped("To resume the rollout in spite of the failure, without a question:", "")
+        yield f"{_INDENT}  {finding.action_command}", ""
     yield from _command(finding.command)
+
+
+def _failure(failure: Failure) -> Iterator[Line]:
+    """Each part can contain a user's text, so each line has the bar."""
+    yield from _wrapped(failure.headline, "bold", first=_QUOTE, others=_QUOTE)
+    for label, text in (("Cause:", failure.cause), ("Remedy:", failure.remedy)):
+        yield from _wrapped(text, "", first=f"{_QUOTE}  {label:8}", others=f"{_QUOTE}  {'':8}")
 
 
 def _wrapped(text: str, style: str, *, first: str = _INDENT, others: str = _INDENT, most: int | None = None) -> Iterator[Line]:

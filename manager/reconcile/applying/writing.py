@@ -3,6 +3,7 @@
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
 
+from apis.advice import advised
 from apis.meta import Manifest
 from apis.problems import Conflict, Forbidden, QuotaExceeded, Rejected, Stale
 from apis.reasons import Reason
@@ -128,4 +129,6 @@ async def _check_quotas(cluster: Cluster, owner: Owner, decision: Decision, old:
     async for quota in listed(cluster, QUOTAS, decision.key.namespace, "", actor_for(owner), metadata=False):
         if names := may_exceed(quota, decision.source.resource, old, new):
             cause = f"the new object may exceed {', '.join(names)} of ResourceQuota {quota['metadata']['name']}"
-            raise QuotaExceeded(f"{decision.key} is not recreated, because {cause}: raise the quota, or revert the change", {})
+            raise QuotaExceeded(
+                advised(f"{decision.key} is not recreated, because {cause}", "raise the quota, or revert the change"), {}
+            )

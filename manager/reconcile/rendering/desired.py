@@ -347,7 +347,7 @@ def _record_fault(result: Rendering, ref: Ref, unit: str, tenant: str, problem: 
     """Record a faulty manifest. Its target is left unchanged, and the status shows the problem."""
     known = _find_record(ref, unit, records)
     base = known or Record(ref, "", cluster_scoped=not ref.namespace, unit=unit, tenant=tenant)
-    faulty = replace(base, ok=False, reason=problem.reason, message=str(problem)[:1024])
+    faulty = replace(base, ok=False, reason=problem.reason, message=str(problem)[:1024], remedy=problem.remedy)
     result.noted[base.key] = base if is_blocked(base) else faulty  # only a valid manifest lifts a block of the delete budget
 
 

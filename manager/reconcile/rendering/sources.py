@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from itertools import chain
 from typing import NamedTuple
 
+from apis.advice import advised
 from apis.intent import Group, GroupRef, Identity, Intent, Pace, Query
 from apis.kind import Parent
 from apis.meta import Key, Manifest, split_api_version
@@ -219,7 +220,8 @@ class Inputs:
         name = f"{namespace}/{query.name}" if namespace else query.name
         message = f"{query.kind} {name} does not exist"
         if not query.optional:
-            raise Blocked(Reason.SOURCE_MISSING, f"{place}: {message}: create it, or set optional: true, {_IF_OPTIONAL[purpose]}")
+            remedy = f"create it, or set optional: true, {_IF_OPTIONAL[purpose]}"
+            raise Blocked(Reason.SOURCE_MISSING, advised(f"{place}: {message}", remedy))
         self.note(f"{message} and is optional: skipped")
 
     def uses(self) -> dict[Key, SourceUse]:

@@ -6,12 +6,14 @@ from apis.kind import Parent
 from apis.problems import Problem, Unavailable
 from apis.reasons import Reason
 from manager.reconcile.context import ReconcileContext
+from manager.reconcile.reporting.failures import blocked, has_failures_field
 from manager.reconcile.reporting.status import summary_field
 from manager.reconcile.state import ParentState
 from manager.reconcile.storage.inventory import Inventory
 from policy.agenda.requests import HANDLED, gets_answers, handled_token, requested_token
 from policy.kube.conditions import not_ready, unsaved
 from policy.kube.timestamps import format_time
+from policy.plan.messages.parts import FIELD
 from policy.upgrade.parents import may_write_summary
 
 log = structlog.get_logger("copyhold")
@@ -39,6 +41,8 @@ async def report_halt(ctx: ReconcileContext, parent: Parent, state: ParentState 
         fields = not_ready(inventory.status, reason, message, generation=parent.generation, now=now)
         if may_write_summary(parent):
             fields |= summary_field(parent, message)
+        if has_failures_field(parent):
+            fields[FIELD] = [blocked(parent, reason, message, problem.remedy).stored()]
         if observes:
             fields["observedGeneration"] = parent.generation
         if gets_answers(parent) and not isinstance(problem, Unavailable):  # the failure is the answer

@@ -10,6 +10,7 @@ from apis.reasons import Reason
 from manager.reconcile.applying.apply import announce_ready
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.hooks import Hooks
+from manager.reconcile.reporting.failures import failures_field
 from manager.reconcile.reporting.status import StatusInput, is_waiting, listing
 from manager.reconcile.rollouts.waves import progress_of
 from manager.reconcile.state import ParentState
@@ -67,6 +68,7 @@ async def save_status(
         rollout_hints=state.rollout.survey.fleet.hints if state.rollout else (),
     )
     status = hooks.report(facts)
+    status |= failures_field(facts, status)
     await state.save(status, keep_generation=True)
     announce_ready(ctx, state, status)
     if is_waiting(facts) and status["conditions"][0]["status"] == "Unknown":

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import field, replace
 from typing import Any
 
+from apis.advice import plain_text
 from apis.intent import Identity, ScopeKind
 from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, Key, Manifest
@@ -238,7 +239,8 @@ def condition(
     status_input: StatusInput, before: Mapping[str, Any] | None, type_: str, status: str, reason: Reason, message: str
 ) -> Manifest:
     """One condition. Its transition time is kept from `before` if its status is unchanged."""
-    return told_so(before, type_, status, reason, message, generation=status_input.parent.generation, now=status_input.now)
+    generation = status_input.parent.generation
+    return told_so(before, type_, status, reason, plain_text(message), generation=generation, now=status_input.now)
 
 
 def _condition_status(value: bool) -> str:
@@ -247,7 +249,7 @@ def _condition_status(value: bool) -> str:
 
 def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
     if status_input.hold is not None:
-        kept = [record for key, record in status_input.records.items() if key in status_input.outside and not record.ok]
+        kept = kept_outside(status_input)
         return "False", status_input.hold.reason, "; ".join([str(status_input.hold), *_failure_messages("prune", kept)])
     if status_input.cordoned:
         return _cordoned_ready(status_input)
@@ -275,6 +277,11 @@ def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
         done += f"; {skipped} skipped by policy.condition"
     hints = status_input.hints + status_input.rollout_hints
     return "True", Reason.SUCCEEDED, f"{done}; {listing(hints)}" if hints else done
+
+
+def kept_outside(status_input: StatusInput) -> list[Record]:
+    """The targets that a blocked parent has failed to prune."""
+    return [record for key, record in status_input.records.items() if key in status_input.outside and not record.ok]
 
 
 def _deleting_ready(status_input: StatusInput) -> tuple[str, Reason, str]:
@@ -306,7 +313,7 @@ def _waiting_message(status_input: StatusInput) -> str:
     return "; ".join(texts)
 
 
-def _unhealthy_messages(status_input: StatusInput) -> list[str]:
+def unhealthy_records(status_input: StatusInput) -> tuple[list[Record], list[Record]]:
     """The targets that report a failure, and those that a rollout has stopped waiting for."""
     records = indexed(status_input.records)
     rollout = status_input.rollout
@@ -314,18 +321,26 @@ def _unhealthy_messages(status_input: StatusInput) -> list[str]:
     failures = rollout.failures | {SHARED} if rollout and rollout.failures else frozenset()
     # In a unit with another failure, the timeout may not have passed.
     failures -= {record.unit for record in records.failed.values() if not is_awaited(record)} if failures else set()
-    late = [records[key] for key in records.of(failures) if is_awaited(records[key])]
+    return broken, [records[key] for key in records.of(failures) if is_awaited(records[key])]
+
+
+def _unhealthy_messages(status_input: StatusInput) -> list[str]:
+    broken, late = unhealthy_records(status_input)
     heads = counted(len(broken), "unhealthy target"), f"{counted(len(late), 'target')} not healthy within spec.rollout.timeout"
     return [summarize(head, target_causes(found)) for head, found in zip(heads, (broken, late), strict=True) if found]
 
 
-def _halted_message(status_input: StatusInput, rollout: Progress) -> str:
+def halted_part(status_input: StatusInput, rollout: Progress) -> StatusInput:
+    """The input with only the records and the problems of the units that have halted a rollout."""
     units = rollout.health.unaccepted
     records = indexed(status_input.records)
     problems = [failure for failure in status_input.problems if failure.unit in units]
-    failed = replace(
-        status_input, records=indexed({key: records[key] for key in records.of(units | {SHARED})}), problems=problems
-    )
+    return replace(status_input, records=indexed({key: records[key] for key in records.of(units | {SHARED})}), problems=problems)
+
+
+def _halted_message(status_input: StatusInput, rollout: Progress) -> str:
+    units = rollout.health.unaccepted
+    failed = halted_part(status_input, rollout)
     present = status_input.units is None or units <= status_input.units
     ended = "the targets have recovered since" if present else f"not every failed {status_input.noun} is still in the scope"
     causes = cut("; ".join(_failures(failed) + _unhealthy_messages(failed)) or ended, 3 * MESSAGE_LIMIT)
@@ -385,6 +400,12 @@ def _item_failures(status_input: StatusInput) -> list[ItemFailure]:
 
 def _failures(status_input: StatusInput) -> list[str]:
     rendering = listing(unit_causes(_unit_failures(status_input), status_input.noun) + item_causes(_item_failures(status_input)))
+    pruning, applying = failed_records(status_input)
+    return [*filter(None, [rendering]), *_failure_messages("prune", pruning), *_failure_messages("apply", applying)]
+
+
+def failed_records(status_input: StatusInput) -> tuple[list[Record], list[Record]]:
+    """The targets that could not be pruned, and those that could not be applied."""
     reported = {str(failure.problem)[:MESSAGE_LIMIT] for failure in status_input.problems}
     failed = [
         record
@@ -395,8 +416,7 @@ def _failures(status_input: StatusInput) -> list[str]:
         and not (status_input.working and record.reason == Reason.PROGRESSING)
     ]
     pruning = [record for record in failed if record.key in status_input.leaving]
-    applying = [record for record in failed if record.key not in status_input.leaving]
-    return [*filter(None, [rendering]), *_failure_messages("prune", pruning), *_failure_messages("apply", applying)]
+    return pruning, [record for record in failed if record.key not in status_input.leaving]
 
 
 def _message_with_source(unit_problem: UnitProblem) -> str:

@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from apis.advice import advised
 from apis.intent import Group, Intent, Policy
 from apis.meta import Key
 from apis.parts import ItemSet, digest_of_item, is_several, is_single, item_key, listed_digests, several
@@ -155,7 +156,9 @@ def _refusal(rendering: Desired, rival: Desired | Record | None) -> Invalid:
     if isinstance(rival, Record) and has_data(rival):
         remedy += "; if that other item is deleted, the present target is then deleted with its data"
         remedy += "; to keep the name, delete that item, and deselect this one until the target is pruned"
-    return Invalid(Reason.DUPLICATE_TARGET, f"{rendering.sources[0]}: {rendering.ref} is also a target of {other}: {remedy}")
+    return Invalid(
+        Reason.DUPLICATE_TARGET, advised(f"{rendering.sources[0]}: {rendering.ref} is also a target of {other}", remedy)
+    )
 
 
 def check_namespace(
@@ -168,10 +171,12 @@ def check_namespace(
     what = f"{target.sources[0]}: {target.ref}"
     if confined and (world.owner.get(namespace) != unit.tenant or is_reserved(namespace, reserved)):
         remedy = "set metadata.namespace to one of its namespaces, or ask an administrator to use a GlobalTenantResource"
-        raise Blocked(Reason.FOREIGN_NAMESPACE, f"{what}: a TenantResource stays inside Tenant {unit.tenant}: {remedy}")
+        raise Blocked(Reason.FOREIGN_NAMESPACE, advised(f"{what}: a TenantResource stays inside Tenant {unit.tenant}", remedy))
     if world.reserves(namespace, reserved) and namespace != item_key(target.item).namespace and not _states(group, namespace):
         remedy = "correct the item, or write that name in metadata.namespace"
-        raise Invalid(Reason.FOREIGN_NAMESPACE, f"{what}: an item cannot choose the reserved namespace {namespace}: {remedy}")
+        raise Invalid(
+            Reason.FOREIGN_NAMESPACE, advised(f"{what}: an item cannot choose the reserved namespace {namespace}", remedy)
+        )
 
 
 def _states(group: Group, namespace: str) -> bool:

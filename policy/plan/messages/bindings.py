@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+from apis.advice import advised
 from apis.kind import Parent
 from apis.meta import text_at
 from apis.problems import Blocked, Gone, Problem
@@ -72,7 +73,7 @@ def missing_role(problem: Problem, decision: Decision, owner: Owner) -> Blocked 
     if not names_role or may_name_binding:
         return None
     create = "create it" if text_at(desired.manifest, "roleRef", "kind") == "Role" else "an administrator must create it"
-    return Blocked(Reason.SOURCE_MISSING, f"{_role_title(desired)} does not exist: correct roleRef.name, or {create}")
+    return Blocked(Reason.SOURCE_MISSING, advised(f"{_role_title(desired)} does not exist", f"correct roleRef.name, or {create}"))
 
 
 def _role_name(binding: Desired) -> str:

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Sequence
 
+from apis.advice import advised
 from apis.intent import Identity
 from apis.kind import Parent
 from apis.problems import Forbidden, Problem
@@ -56,24 +57,24 @@ class Denial:
     def despite_rbac(self) -> Forbidden:
         """The problem if an authorizer denies the request before RBAC is asked, as in a namespace that the provider manages."""
         remedy = "remove the target, or leave its namespace out with namespaceNames.exclude or the chart value platform"
-        return Forbidden(f"{self._head} {self.cause}: no role can allow this: {remedy}")
+        return Forbidden(advised(f"{self._head} {self.cause}: no role can allow this", remedy))
 
     def without_permission(self) -> Forbidden:
         """The problem if the ServiceAccount exists."""
-        return Forbidden(f"{self._head} {self.cause}: {rbac_remedy(self.argument, self.grant)}")
+        return Forbidden(advised(f"{self._head} {self.cause}", rbac_remedy(self.argument, self.grant)))
 
     def without_account(self, others: Sequence[str]) -> Forbidden:
         """The problem if the ServiceAccount does not exist. `others` are the ServiceAccounts in its namespace."""
         remedy = rbac_remedy(self.argument, f"create it, and {self.grant}")
         if similar := did_you_mean(self.account.name, others):
             remedy = f"{similar} If not, {remedy}"
-        return Forbidden(f"{self._head} does not exist: {remedy}")
+        return Forbidden(advised(f"{self._head} does not exist", remedy))
 
     def without_namespace(self) -> Forbidden:
         """The problem if the namespace of the ServiceAccount does not exist."""
         cause = f"does not exist, because namespace {self.account.namespace} does not exist"
         then = rbac_remedy(self.argument, "the ServiceAccount")
-        return Forbidden(f"{self._head} {cause}: create the namespace, and then {then}")
+        return Forbidden(advised(f"{self._head} {cause}", f"create the namespace, and then {then}"))
 
     @property
     def _head(self) -> str:

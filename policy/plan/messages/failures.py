@@ -3,12 +3,14 @@
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from apis.meta import Manifest
 from apis.parts import is_single
 from apis.record import Record
 from policy.kube.conditions import cut
+
+T = TypeVar("T")
 
 MAX_NAMES = 3
 """How many targets or namespaces are named for one cause."""
@@ -58,19 +60,31 @@ def line(record: Record) -> str:
     return f"{record.ref}{item}: {_cause(record)}"
 
 
-def _cause(record: Record) -> str:
+def own_message(record: Record) -> str:
+    """The message of a target, without its name and its reason."""
     before, _, after = record.message.partition(f"{record.ref}: ")
-    message = (before.removesuffix(f"{record.ref.api_version}/") + after).removeprefix(f"{record.reason}: ")
+    before = before.removesuffix(f"{record.ref.api_version}/")
+    is_subject = not before or before.endswith(": ")  # otherwise the name is part of a sentence
+    return (before + after if is_subject else record.message).removeprefix(f"{record.reason}: ")
+
+
+def _cause(record: Record) -> str:
+    message = own_message(record)
     return f"{record.reason}: {message}" if message else str(record.reason)
+
+
+def by_cause(entries: Sequence[T], messages: Sequence[tuple[str, str]], noun: str) -> dict[str, list[T]]:
+    """The entries by the general form of their (message, name of the namespace or tenant)."""
+    causes: dict[str, list[T]] = {}
+    for entry, general in zip(entries, _causes(messages, noun), strict=True):
+        causes.setdefault(general, []).append(entry)
+    return causes
 
 
 def target_causes(records: Iterable[Record]) -> list[str]:
     """One text for each cause. Messages that differ only in the target's namespace have the same cause."""
     ordered = sorted(records, key=lambda record: record.key)
-    generals = _causes([(_cause(record), record.ref.namespace) for record in ordered], "namespace")
-    causes: dict[str, list[Record]] = {}
-    for record, general in zip(ordered, generals, strict=True):
-        causes.setdefault(general, []).append(record)
+    causes = by_cause(ordered, [(_cause(record), record.ref.namespace) for record in ordered], "namespace")
 
     texts = []
     for general, found in causes.items():

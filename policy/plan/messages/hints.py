@@ -5,6 +5,7 @@ from dataclasses import replace
 from itertools import chain
 from typing import NamedTuple
 
+from apis.advice import with_remedy
 from apis.intent import Family, Group, Intent, Query, ScopeKind
 from apis.meta import ACCOUNTS_NAMESPACE, TENANT_LABEL, Manifest, Ref
 from apis.problems import Blocked
@@ -195,8 +196,10 @@ class _Scope:
         if ACCOUNTS_NAMESPACE in self._reserved.intersection(left):
             yield f"left out {ACCOUNTS_NAMESPACE}: it is reserved for the platform's ServiceAccounts"
         if own := [name for name in left if name in self._reserved - {ACCOUNTS_NAMESPACE}]:
-            how = "use another parent with scope None and metadata.namespace"
-            yield f"left out {_format_names(own)}, the controller's namespace: to write there, {how}"
+            how = (
+                "list it in namespaceNames.exclude, and to write there, use another parent with scope None and metadata.namespace"
+            )
+            yield f"left out {_format_names(own)}, the controller's namespace: {how}"
 
 
 def _filters(group: Group) -> str:
@@ -269,7 +272,7 @@ def keys_finding(place: str, query: Query, sources: Iterable[Manifest]) -> Findi
             remedy = f"add it to the source, or remove it from {'renameKeys' if place.endswith('.renameKeys') else 'keys'}"
             gap = f"{Ref.of(source).key} has no key {_format_names(missing)}: {remedy}"
             if not query.optional:
-                raise Blocked(Reason.SOURCE_MISSING, f"{place}: {gap}")
+                raise Blocked(Reason.SOURCE_MISSING, with_remedy(f"{place}: {gap}", remedy))
             return Finding(place, gap, always=True)
     return Finding(place)
 

@@ -3,6 +3,7 @@
 from collections.abc import Collection, Sequence
 from shlex import join
 
+from apis.advice import advised
 from apis.instance_keys import OUTPUT_FINALIZER
 from apis.intent import Deletion
 from apis.meta import GROUP, Key
@@ -14,24 +15,25 @@ RENAME = "give the target another name"
 ADOPT = "set policy.creation: Merge to adopt it"
 TAKE = "set policy.creation: TakeOver to manage it and lose its other fields"
 
-NOT_TAKEN = (
-    "another parent manages the object, and creation: TakeOver never takes from a parent: "
-    "set policy.creation: Merge to share the object"
+NOT_TAKEN = advised(
+    "another parent manages the object, and creation: TakeOver never takes from a parent",
+    "set policy.creation: Merge to share the object",
 )
 
-NOT_SHARED = (
-    "another parent manages the object, and a target that a selector or an item names is never shared: "
+NOT_SHARED = advised(
+    "another parent manages the object, and a target that a selector or an item names is never shared",
     "rename the target or its source, or remove that source or item from the selection; "
-    "any fields that it has applied stay until then"
+    "any fields that it has applied stay until then",
 )
 
 
 def edited(key: Key, annotations: Sequence[str]) -> str:
     """The message for an object that has changed since a deleted parent unlocked it."""
     command = join(["kubectl", "annotate", *key_arguments(key), "--overwrite", *annotations])
-    return (
-        "the object was edited while it was left behind, so it stays unlocked: undo the edit, or delete the object with its "
-        f"data; to accept the edit, an administrator reads the object and runs `{command}`"
+    return advised(
+        "the object was edited while it was left behind, so it stays unlocked",
+        "undo the edit, or delete the object with its "
+        f"data; to accept the edit, an administrator reads the object and runs `{command}`",
     )
 
 
@@ -39,7 +41,7 @@ def left_behind(parents: Collection[str], then: str) -> str:
     """The message for an object with the labels of these deleted parents. Their protection would refuse any other remedy."""
     commands = " and ".join(f"`copyhold release --parent {uid}`" for uid in sorted(parents))
     remedy = f"unless you restore that parent, an administrator must run {commands}; then {then}"
-    return f"a deleted parent left the object behind: {remedy}"
+    return advised("a deleted parent left the object behind", remedy)
 
 
 def foreign(desired: Desired, *, disposable: bool, deleted: Collection[str] = ()) -> str:
@@ -52,8 +54,8 @@ def foreign(desired: Desired, *, disposable: bool, deleted: Collection[str] = ()
         what = f"the object is a source, which {source.place} reads"
         if source.shared:
             group = desired.groups[0].path
-            return f"{what}: add {desired.key.namespace} to {group}.namespaceNames.exclude"
-        return f"{what}: {RENAME}"
+            return advised(what, f"add {desired.key.namespace} to {group}.namespaceNames.exclude")
+        return advised(what, RENAME)
     may_be_orphan = not desired.own_unit and desired.policy.deletion is Deletion.ORPHAN
     # With Merge alone, the earlier writer still owns the equal values, so the next change would be a conflict.
     if desired.is_requested_namespace and not deleted:  # a policy would let every item take any Namespace
@@ -64,13 +66,13 @@ def foreign(desired: Desired, *, disposable: bool, deleted: Collection[str] = ()
         remedy = TAKE
     else:
         remedy = f"{ADOPT}, and policy.force: true to overwrite its values"
-    return left_behind(deleted, remedy) if deleted else f"the object exists and is not managed by this parent: {remedy}"
+    return left_behind(deleted, remedy) if deleted else advised("the object exists and is not managed by this parent", remedy)
 
 
 def of_tenant(titles: Sequence[str], *, may_take: bool) -> str:
     """The message for the platform, if local parents manage the object."""
     remedy = "set policy.creation: TakeOver to take it from that parent and lose that parent's fields" if may_take else ADOPT
-    return f"{some(titles)} manages the object: {remedy}"
+    return advised(f"{some(titles)} manages the object", remedy)
 
 
 def field_taken(desired: Desired, managers: Collection[str], *, permit: bool, local: Collection[str] = ()) -> str:

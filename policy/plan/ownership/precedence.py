@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
+from apis.advice import advised
 from apis.intent import Creation, Protection
 from apis.kind import Parent
 from apis.meta import Key
@@ -57,8 +58,8 @@ def _locked_message(lockers: list[Holding], *, shares: bool) -> str:
     who = some([hold.title for hold in lockers])
     if shares:
         remedy = "remove the target from this parent, or ask the owner of that parent to stop protecting the whole object"
-        return f"the object has fields of this parent, but {who} protects it, so they are no longer updated: {remedy}"
-    return f"{who} protects the object, so this parent cannot change it: give the target another name, or remove it"
+        return advised(f"the object has fields of this parent, but {who} protects it, so they are no longer updated", remedy)
+    return advised(f"{who} protects the object, so this parent cannot change it", "give the target another name, or remove it")
 
 
 def unforceable_conflicts(decision: Decision, conflicts: Mapping[str, str]) -> dict[str, str]:

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+from apis.advice import advised
 from apis.intent import Creation, Intent
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
@@ -50,7 +51,7 @@ def _item_lock(desired: Desired) -> Problem | None:
         remedy = "set policy.protect: false, so that its owner can still edit and delete it"
     else:
         return None
-    return Invalid(Reason.INVALID, f"{desired.sources[0]}: the target is its own item: {remedy}")
+    return Invalid(Reason.INVALID, advised(f"{desired.sources[0]}: the target is its own item", remedy))
 
 
 def _lock(item: Item, desired: Desired, intent: Intent) -> Problem | None:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 
+from apis.advice import advised
 from apis.intent import Deletion, Identity
 from apis.meta import Manifest, text_at
 from apis.problems import Blocked, Invalid, Rejected
@@ -49,7 +50,7 @@ def check_not_needed(decision: Decision, owner: Owner, binding: Manifest) -> Non
     own = {("User", user), *(("Group", group) for group in groups_of(user))}
     if any(_principal(subject, decision.key.namespace) in own for subject in binding.get("subjects") or ()):
         cause = f"roleRef cannot be changed, and ServiceAccount {owner.account} may need this binding to create the new one"
-        raise Invalid(Reason.INVALID, f"{cause}: give the target another name")
+        raise Invalid(Reason.INVALID, advised(cause, "give the target another name"))
 
 
 def _principal(subject: Manifest, namespace: str) -> tuple[str, str]:

@@ -3,6 +3,7 @@
 from collections.abc import Collection
 from typing import Any
 
+from apis.advice import advised
 from apis.meta import Manifest
 from apis.problems import REVERT, Rejected
 from policy.plan.decide import Decision, Owner
@@ -94,7 +95,7 @@ def with_remedy(decision: Decision, owner: Owner, problem: Rejected) -> Rejected
     if not problem.immutable or decision.item.desired is None:
         return problem
     cause = str(problem).removesuffix(f": {REVERT}")
-    return Rejected(f"{cause}: {_remedy(decision, owner, problem)}", problem.fields, immutable=True)
+    return Rejected(advised(cause, _remedy(decision, owner, problem)), problem.fields, immutable=True)
 
 
 def _remedy(decision: Decision, owner: Owner, problem: Rejected) -> str:

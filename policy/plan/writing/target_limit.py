@@ -1,5 +1,6 @@
 """Stops the new targets of a Tenant that has reached its limit. Existing targets are still updated and repaired."""
 
+from apis.advice import advised
 from apis.problems import Blocked, Problem
 from apis.reasons import Reason
 from policy.plan.decision import Decision
@@ -23,9 +24,9 @@ def within_limit(plan: Plan, room: int, tenant: str, limit: int) -> Plan:
     excess = {decision.key for decision in new_targets(plan)[room:]}
     if not excess:
         return plan
-    message = (
-        f"the TenantResources of Tenant {tenant} have reached the limit of {limit} targets: "
-        "remove targets from one of them, or ask an administrator to raise --max-tenant-targets"
+    message = advised(
+        f"the TenantResources of Tenant {tenant} have reached the limit of {limit} targets",
+        "remove targets from one of them, or ask an administrator to raise --max-tenant-targets",
     )
     return plan.having(
         decision.postponed(Reason.TARGET_LIMIT_REACHED, message) if decision.key in excess else decision

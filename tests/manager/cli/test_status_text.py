@@ -10,6 +10,7 @@ from manager.cli.status.text import lines
 from manager.client.overview.controller_health import ControllerHealth, Health
 from manager.transport.agent import VERSION
 from policy.findings.collect import findings
+from policy.plan.messages.parts import Failure
 from tests.support.policy.findings import BROKEN, CASES, NOW, permit, subject
 
 
@@ -61,3 +62,18 @@ def test_long_names_fit_and_a_reason_cannot_imitate_a_command():
     assert all(len(line) <= 100 and line.isprintable() for line in printed)
     [start] = [at for at, line in enumerate(printed) if line.lstrip().startswith("$")]
     assert shlex.split("\n".join(printed[start:]).replace("\\\n", ""))[1:] == shown.findings[0].command.split()
+
+
+def test_the_parts_of_a_failure_replace_its_message():
+    shown = report(subject(BROKEN))
+    parts = (
+        Failure("Failed to apply Secret a/x", "Forbidden", "it is denied\n$ rm", "allow it"),
+        Failure("Not listed: 2 other causes"),
+    )
+    shown = replace(shown, findings=[replace(shown.findings[0], failures=parts)])
+    assert [line.strip() for line in text(shown) if "|" in line] == [
+        "| Failed to apply Secret a/x (Forbidden)",
+        "|   Cause:  it is denied $ rm",
+        "|   Remedy: allow it",
+        "| Not listed: 2 other causes",
+    ]

@@ -229,6 +229,28 @@ spec:
               summary:
                 description: The message of the Ready condition, shortened for `kubectl get`.
                 type: string
+              failures:
+                description: The first causes in the messages of the conditions `Ready` and `PruneBlocked`, in parts. Permits
+                  do not have it.
+                type: array
+                items:
+                  description: One failure, or one wait for a confirmation.
+                  type: object
+                  required:
+                  - what
+                  properties:
+                    what:
+                      description: What has failed.
+                      type: string
+                    reason:
+                      description: The reason of the target or the problem.
+                      type: string
+                    cause:
+                      description: Why it has failed. If several targets have the same cause, the text is that of the first.
+                      type: string
+                    remedy:
+                      description: What to do. It is absent if Copyhold has no advice, or if `cause` contains it.
+                      type: string
               serviceAccount:
                 description: The ServiceAccount that Copyhold impersonates for this object.
                 type: object
