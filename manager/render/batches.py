@@ -13,6 +13,7 @@ from weakref import WeakValueDictionary
 
 import orjson
 
+from apis.advice import with_remedy
 from apis.meta import Manifest, text_at
 from apis.problems import Blocked, Invalid, Problem
 from apis.reasons import Reason
@@ -151,8 +152,8 @@ def _item_namespace(work: Any) -> str:
 def as_problem(answer: Any) -> Any:
     """Convert a problem answer to its exception. Other answers are returned unchanged."""
     if isinstance(answer, dict) and "problem" in answer:
-        kind, reason, message = answer["problem"]
-        return PROBLEMS[kind](Reason(reason), message)
+        kind, reason, message, remedy = answer["problem"]
+        return PROBLEMS[kind](Reason(reason), with_remedy(message, remedy))
     return answer
 
 

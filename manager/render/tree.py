@@ -8,6 +8,7 @@ from typing import Any
 
 from jinja2 import Undefined
 
+from apis.advice import prefixed
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.values import value_class
@@ -95,7 +96,7 @@ def leaf_of(source: str, place: str, problems: list[Invalid] | None, names: Name
 def invalid(place: str, failure: Failed) -> Invalid:
     """Convert the failure of a template to an Invalid problem with its field path and line."""
     line = f", line {failure.line}" if failure.line else ""
-    return Invalid(Reason.RENDER_FAILED, f"{place}{line}: {failure.message}")
+    return Invalid(Reason.RENDER_FAILED, prefixed(f"{place}{line}: ", failure.message))
 
 
 class Run:

@@ -9,6 +9,7 @@ from typing import Any
 
 from jinja2 import nodes
 
+from apis.advice import advised
 from apis.suggest import closest, did_you_mean
 from apis.values import value_class
 from manager.render import gosyntax
@@ -85,40 +86,40 @@ def absent_in_permits(steps: tuple[Step, ...], names: Names) -> str:
         return ""
     head = f"`{_format_path(steps[:2])}` is not defined"
     if meant := closest(name, known) or next((each for each in known if each.startswith(name)), ""):
-        return f"{head}: did you mean `{_format_path((variable, meant))}`?"
-    return f"{head}: " + (f"its fields are {_format_names(known)}" if variable == "request" else "add it to spec.paramSchema")
+        return advised(head, f"did you mean `{_format_path((variable, meant))}`?")
+    return advised(head, f"its fields are {_format_names(known)}" if variable == "request" else "add it to spec.paramSchema")
 
 
 def unknown_variable(name: str, source: str, names: Names) -> str:
     """The message for a name that is neither a variable nor a function."""
     head = f"`{name}` is not defined"
     if variable := names.variable_with(name):
-        return f"{head}: did you mean `{variable}{field(name)}`?"
+        return advised(head, f"did you mean `{variable}{field(name)}`?")
     if name in _ABSENT:
         is_placeholder = re.search(rf"\{{\{{\s*(?={name})(?:tenant\.name|namespace)\s*\}}\}}", source)
-        return f"{head}: {_ABSENT[name]}" + (f". {gosyntax.CONVERTER}" if is_placeholder else "")
+        return advised(head, _ABSENT[name] + (f". {gosyntax.CONVERTER}" if is_placeholder else ""))
     if re.search(rf"\.\w+[-/](?:\w+[-/])*{re.escape(name)}\b", source):
-        return f"{head}: put a key that contains `-`, `/` or `.` in brackets, as in `labels['example.com/team']`"
+        return advised(head, "put a key that contains `-`, `/` or `.` in brackets, as in `labels['example.com/team']`")
     if name in ("endif", "endfor"):
-        return f"{head}: did you mean `{{% {name} %}}`?"
+        return advised(head, f"did you mean `{{% {name} %}}`?")
     if name in gosyntax.OTHERWISE:
-        return f"{head}: use {gosyntax.OTHERWISE[name]}"
+        return advised(head, f"use {gosyntax.OTHERWISE[name]}")
     if re.search(rf"\b{re.escape(name)}\s*\(", source) and (name in gosyntax.FILTERS or name in FILTERS):
-        return f"{head}: did you mean the filter, as in `value | {gosyntax.FILTERS.get(name, name)}`?"
+        return advised(head, f"did you mean the filter, as in `value | {gosyntax.FILTERS.get(name, name)}`?")
     if (joined := re.fullmatch(r"(tenant|namespace|parent)_?name", name.lower())) and joined[1] in names.variables:
-        return f"{head}: did you mean `{joined[1]}.metadata.name`?"
+        return advised(head, f"did you mean `{joined[1]}.metadata.name`?")
     if suggestion := did_you_mean(name, {*names.variables, *CLOCKED, *GLOBALS}):
-        return f"{head}: {suggestion} Or, {LITERAL}"
-    return f"{head}: the variables are {_format_names(names.variables)}; {LITERAL}"
+        return advised(head, f"{suggestion} Or, {LITERAL}")
+    return advised(head, f"the variables are {_format_names(names.variables)}; {LITERAL}")
 
 
 def unknown_function(what: str, name: str, known: Iterable[str]) -> str:
     """The message for a `filter` or a `test` that does not exist."""
     head = f"there is no {what} `{name}`"
     if name in gosyntax.OTHERWISE:
-        return f"{head}: use {gosyntax.OTHERWISE[name]}"
+        return advised(head, f"use {gosyntax.OTHERWISE[name]}")
     meant = (gosyntax.FILTERS.get(name) if what == "filter" else None) or closest(name, filter(str.isidentifier, known))
-    return f"{head}: did you mean `{meant}`?" if meant else f"{head}: see the template reference; {LITERAL}"
+    return advised(head, f"did you mean `{meant}`?" if meant else f"see the template reference; {LITERAL}")
 
 
 def unknown_field(name: Step, owner: Any, used: Sequence[Access], variables: Mapping[str, Any], line: int) -> str:
@@ -130,18 +131,18 @@ def unknown_field(name: Step, owner: Any, used: Sequence[Access], variables: Map
     steps = known[0] if known else local
     head = f"`{_format_path((*steps, name))}` is not defined"
     if not steps:
-        return f"{head}: {_OPTIONAL}"
+        return advised(head, _OPTIONAL)
     if isinstance(owner, list):
-        return f"{head}: {_about_list(steps, name, len(owner))}"
+        return advised(head, _about_list(steps, name, len(owner)))
     if not isinstance(owner, dict) or not isinstance(name, str):
-        return f"{head}: {_OPTIONAL}"
+        return advised(head, _OPTIONAL)
     public = known is not None and (len(steps) == 1 or steps[0] != "context" or _is_no_secret(known[1]))
     advice = _about_map(steps, name, owner, public=public)
     if any(each.steps[:-1] == (*steps, name) for each in used):  # `default` covers only the last step of a path
         advice = advice.replace(
             _OPTIONAL, f"if it is optional, use `is defined`, or write `{_format_path(steps)}.get({name!r}, {{}})`"
         )
-    return f"{head}: {advice}" + (f" {gosyntax.CONVERTER}" if (*steps, name) == ("tenant", "name") else "")
+    return advised(head, advice + (f" {gosyntax.CONVERTER}" if (*steps, name) == ("tenant", "name") else ""))
 
 
 def _walk(variables: Mapping[str, Any], steps: tuple[Step, ...]) -> list[Any]:

@@ -5,7 +5,7 @@
               {"op": "substitute" | "charts", "templates": [...], "jobs": [{"template", "values"}]}
               {"op": "check" | "queries" | "where" | "conditions" | "readiness" | "goparse" | "manifests" | "mappings", ...}
               {"op": "prepare", "what"}
-    answer    {"answers": [...], "worn": bool}; an answer is a value or {"problem": [class, reason, message]}
+    answer    {"answers": [...], "worn": bool}; an answer is a value or {"problem": [class, reason, message, remedy]}
 
 Jobs refer to "objects" by number. "lists" has the numbers of those objects that are themselves lists of numbers.
 
@@ -226,7 +226,7 @@ def _attempt(task: Task) -> bytes:
 def _encode(result: Any) -> bytes:
     if isinstance(result, Problem):
         kind = Blocked if isinstance(result, Blocked) else Invalid
-        result = {"problem": [kind.__name__, result.reason, wire.encodable(result.message)]}
+        result = {"problem": [kind.__name__, result.reason, *map(wire.encodable, (result.message, result.remedy))]}
     return orjson.dumps(result)
 
 

@@ -76,7 +76,7 @@ def test_targets_with_one_cause_are_one_failure_until_they_are_fixed(stage):
 
 
 @pytest.mark.e2e
-def test_a_missing_source_and_a_blocked_parent_have_parts(stage):
+def test_a_missing_source_a_template_and_a_blocked_parent_have_parts(stage):
     stage.manager()
     (space,) = Rollouts(stage, 1).spaces
     source = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": "x", "optional": False}
@@ -84,6 +84,11 @@ def test_a_missing_source_and_a_blocked_parent_have_parts(stage):
     (failure,) = parts(stage, parent, "Failed")
     assert (failure.what, failure.remedy[:9]) == (f"Failed to render for namespace {space}", "create it")
     assert failure.cause.endswith(f"ConfigMap {stage.home}/x does not exist")
+
+    stage.ready(stage.edit(parent, resources=[group(config_map("x", {"v": "{{ tenant.spec.absent }}"}))]), "False")
+    (failure,) = parts(stage, parent, "Failed")
+    assert failure.cause.endswith("`tenant.spec.absent` is not defined")
+    assert failure.remedy == "if it is optional, use `is defined` or `default`"
 
     stage.edit(parent, dependsOn=[{"name": "absent"}])
     (failure,) = parts(stage, parent, "DependencyNotReady")
