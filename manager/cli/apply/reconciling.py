@@ -1,14 +1,14 @@
 """The steps of `copyhold reconcile`: check the parent, send the request, and report the answer."""
 
-from apis.kind import Parent
-from apis.problems import Blocked, Gone, Invalid
+from apis.problems import Gone, Invalid
 from apis.reasons import Reason
 from manager.cli.apply.inputs import named_parent, opened
 from manager.cli.apply.options import Options
 from manager.cli.apply.output import exit_code, say_next_step, show_outcome
 from manager.client.apply.following import reconcile
-from policy.agenda.requests import gets_answers, takes_requests
+from policy.agenda.requests import takes_requests
 from policy.apply.progress import State, cordoned_outcome
+from policy.overview.offers import check_takes_request
 
 
 async def reconcile_parent(name: str, options: Options) -> int:
@@ -20,7 +20,7 @@ async def reconcile_parent(name: str, options: Options) -> int:
         parent = await session.read(named)
         if parent is None:
             raise Gone(f"{named} does not exist: check the name with `kubectl get {named.kind.crd_name} -A`")
-        _check_controller(parent)
+        check_takes_request(parent)
 
         (outcome,) = await reconcile(session, [parent], options.timeout, show_outcome)
         if parent.cordoned and not parent.deleting and outcome.state not in (State.UNOBSERVED, State.DELETED):
@@ -30,9 +30,3 @@ async def reconcile_parent(name: str, options: Options) -> int:
         if outcome.state not in (goal, State.DELETED):
             say_next_step(parent, outcome, session.planner.accounts.manager_namespace, must_repeat=False)
         return exit_code([outcome], goal)
-
-
-def _check_controller(parent: Parent) -> None:
-    if parent.status and not gets_answers(parent):
-        fault = f"{parent} has the status of a release that answers no request to reconcile"
-        raise Blocked(Reason.WAITING, f"{fault}: upgrade the CRDs and the controller")

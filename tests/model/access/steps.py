@@ -5,7 +5,8 @@ To add a step, write a function and list the values of its arguments in `@step`.
 
 import json
 
-from apis.meta import RESTART
+from apis.meta import PROTECTED, RESTART
+from policy.ssa.entries import PATCHER
 from tests.model.access import chart, manifests
 from tests.model.access.invariants import claims, phase, read_permit
 from tests.model.access.manifests import CANARY, CLOSED, OPEN, REVIEWER, ROTATING, RUNNER, TEAMS, TEMPLATE, USERS, labelled
@@ -131,6 +132,14 @@ def write(site, world, name, state):
 def render(site, world, name, account=RUNNER):
     """The admin of `blog` opens it with a TenantResource."""
     site.run("blog-admin", f"apply -f - -n blog {YES}", json.dumps(manifests.tenant_parent(name, account)))
+
+
+@step(NAMES)
+def unlock(site, world, name):
+    """The admin of `blog` unlocks a NetworkPolicy there as `copyhold release` does, and opens it."""
+    opened = manifests.policy(name, OPEN, "blog")
+    patch = {"metadata": {"labels": {PROTECTED: None}}, "spec": opened["spec"]}
+    site.as_("blog-admin").merge_patch(opened, patch, fieldManager=PATCHER).expect(200, 403, 404)
 
 
 @step(TEAMS, ("on", "on", "off"))

@@ -21,6 +21,7 @@ FOLLOW_UP = "extend blog-editor sandbox; approve; wait 70"
 REGRESSIONS = {
     "source_after_the_platform": "apply deny; copy; source deny open",
     "item_before_the_platform": "apply items; item deny open; apply deny",
+    "unlock_beside_a_tenant_resource": "render deny; unlock deny; apply deny; unlock deny",
     "changed_context": f"{SANDBOX}; allow b; {FOLLOW_UP}",
     "joined_group": f"{SANDBOX}; join blog-editor; {FOLLOW_UP}",
     "outage_at_the_start_of_a_follow_up": f"{SANDBOX}; extend blog-editor sandbox; approve; outage 70",
