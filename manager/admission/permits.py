@@ -231,7 +231,8 @@ _REQUESTER = Validation(
     message="spec.requester must be the user who creates the permit",
     explain=(
         "variables.what + ': spec.requester names ' + variables.requester.?name.orValue('no user') + ', but the user is '"
-        " + request.userInfo.username + ': remove spec.requester, because admission sets it'"
+        " + request.userInfo.username + ': remove spec.requester, and check that the controller has registered '"
+        " + 'its admission webhook, which sets that field'"
     ),
 )
 _SPEC = Validation(

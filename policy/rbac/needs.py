@@ -244,7 +244,10 @@ class _Collector:
             and kind.lower is not None
             and (kind.family is Family.NATIVE or self.outline.home)
         ):
-            remedy = "pipe the output of `copyhold render` to this command too"
+            remedy = (
+                "pipe the output of `copyhold render` to this command too, with `-f -`; "
+                "if it names a ServiceAccount, grant the outer parent's ServiceAccount the verb impersonate on that one"
+            )
             self._warn(
                 target.place, f"a {kind.kind} is a parent itself, and the permissions for its targets are missing: {remedy}"
             )

@@ -83,7 +83,10 @@ async def _draft(session: Session, flags: OfferFlags, options: Options, *, repla
     try:
         template, binder = await session.read(Parent.named(TEMPLATE, "", flags.name)), await session.read(binder_of(flags.name))
     except Unreadable as problem:
-        remedy = "ask an administrator to run it, or write a ResourcePermitTemplate in your namespace and run `copyhold apply`"
+        remedy = (
+            "ask an administrator to run it, or write a ResourcePermitTemplate in your namespace, "
+            "with a Role and a RoleBinding as its targets, and run `copyhold apply`"
+        )
         raise problem.reworded(f"{problem.denied}, a kind that this command writes: {remedy}") from None
     for each in filter(None, (template, binder)):
         check_from_offer(each, flags.name)

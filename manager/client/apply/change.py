@@ -118,7 +118,8 @@ def parents_in(found: Sequence[Found]) -> list[Parent]:
     parents = []
     for item, kind in copyhold_objects(found):
         if kind.traits.temporary:
-            raise Invalid(Reason.INVALID, f"{item.where}: {kind.title(item.manifest)} is a permit: use `copyhold permit` for it")
+            remedy = "remove it from the files, and run `copyhold permit request` with the name of its template"
+            raise Invalid(Reason.INVALID, f"{item.where}: {kind.title(item.manifest)} is a permit: {remedy}")
         if takes(item.manifest):
             metadata = {
                 name: value for name, value in item.manifest["metadata"].items() if kind.namespaced or name != "namespace"
