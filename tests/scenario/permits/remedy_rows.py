@@ -11,9 +11,14 @@ from click.testing import CliRunner, Result
 from manager.cli.commands import main
 from policy.kube.timestamps import format_time
 from tests.realserver.access import Access
+from tests.scenario.permits.actions import given, said, wake
+from tests.support.admission import ours
 from tests.support.api import Manifest, eventually, ref
+from tests.support.permit import earlier_values
 from tests.support.permits import Permits, role_binding
-from tests.support.stage import RBAC, VERSION
+from tests.support.rbac import in_force
+from tests.support.stage import RBAC, VERSION, config_map
+from tests.support.user_plans import kubeconfig_of
 
 
 @dataclass
@@ -190,6 +195,70 @@ def roles_of_a_permit(desk: Desk) -> None:
     desk.grant()
 
 
+def permit_in_a_file(desk: Desk) -> None:
+    """The file for `copyhold apply` has a permit."""
+    permits, permit = desk.permits, desk.request()
+    permits.bound("alice", "copyhold-permit-requester")
+    desk.hears(desk.run(f"apply -f {desk.file(permit)} --yes").output)
+    line = f"permit request {desk.template['metadata']['name']} -n {permits.home} --name {permit['metadata']['name']}"
+    result = desk.run(line, permits.alice)
+    assert result.exit_code == 0, result.output
+    permits.stage.made.append(permit)
+    desk.grant(permit)
+
+
+def another_requester(desk: Desk) -> None:
+    """The manifest is a copy of the permit of a colleague. The webhook, which would replace the field, is not registered."""
+    permits, permit = desk.permits, desk.request()
+    api, alice = permits.stage.api, permits.as_(permits.alice)
+    copied = permit | {"spec": permit["spec"] | {"requester": {"name": permits.bob, "type": "User"}}}
+    mutating, _ = ours(permits.webhook.place, permits.webhook.bundle, f"permits-{permits.stage.mark}", permits.home)
+    api.delete(mutating).expect(200)
+    desk.hears(eventually(lambda: alice.create(copied, dryRun="All").expect(403, 422).message))
+    api.create(mutating).expect(201)
+    eventually(lambda: "requester" in alice.create(permit, dryRun="All").expect(201).body["spec"])
+    permits.stage.made.append(alice.create(permit).expect(201).body)
+    assert desk.grant(permit)["spec"]["requester"]["name"] == permits.alice
+
+
+def earlier_value_is_rejected(desk: Desk) -> None:
+    """A ConfigMap has become immutable while it had the value of a permit. That change cannot be undone."""
+    permits, stage = desk.permits, desk.permits.stage
+    settings = config_map("settings", {"level": "info"}, permits.home)
+    stage.create(settings)
+    permit = given(permits, earlier_values.offer(permits, config_map("settings", {"level": "debug"}), protect=False))
+    stage.api.merge_patch(settings, {"immutable": True}).expect(200)
+    permits.patch(permit, phase="Expired").expect(200)
+    message = desk.hears(said(stage.becomes(permit, lambda live: said(live)[0] == "RevocationIncomplete"))[1])
+    result = desk.run(message.partition("run `copyhold ")[2].partition("`")[0] + " --yes")
+    assert result.exit_code == 0, result.output
+    stage.delete(settings)
+    stage.create(settings)
+    wake(stage.managers[0])  # instead of the back-off
+    stage.becomes(permit, lambda live: said(live)[0] == "Expired")
+    assert stage.read(settings)["data"] == settings["data"]
+    desk.grant()
+
+
+def offer_as_a_tenant(desk: Desk) -> None:
+    """The admin of a namespace may not read the global templates. Her own template then grants the access."""
+    permits, stage = desk.permits, desk.permits.stage
+    dana = stage.service_account("dana")  # these commands impersonate, so their kubeconfig cannot do that
+    in_force(stage.api, stage.create(role_binding("dana", permits.home, "admin", dana.user)))
+    as_dana = f"--yes --kubeconfig {kubeconfig_of(stage, desk.folder, dana.name)}"
+    desk.hears(desk.run(f"permit offer {stage.name('pods')} -n {permits.home} --auto oncall {as_dana}").output)
+    offer(desk, AUTO)
+
+    role = ref(f"{RBAC}/v1", "Role", "pods") | {"rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}]}
+    binding = desk.binding | {"roleRef": {"apiGroup": RBAC, "kind": "Role", "name": "pods"}}
+    spec = {"impersonation": {"name": "own"}, "resources": [{"targets": [role, binding]}]}
+    desk.template = ref(VERSION, "ResourcePermitTemplate", stage.name("own"), permits.home) | {"spec": spec}
+    result = desk.run(f"apply -f {desk.file(desk.template)} {as_dana}")
+    stage.made.append(desk.template)
+    assert result.exit_code == 0, result.output
+    desk.grant()
+
+
 def offer(desk: Desk, words: str, *, code: int = 0, role: str = "", name: str = "offer") -> str:
     """Run `permit offer`, by default for the role of the desk, and return the output."""
     stage = desk.permits.stage
@@ -263,6 +332,10 @@ PERMIT_ROWS: dict[str, Callable[[Desk], None]] = {
     "after that time, or first run `copyhold permit expire ": extended_with_a_changed_role,
     "if it contains the reason, extend without --reason": extended_with_another_reason,
     "add its file with -f, or use --context": roles_of_a_permit,
+    "run `copyhold permit request` with the name of its template": permit_in_a_file,
+    ": remove spec.requester, and check that the controller has registered its admission webhook": another_requester,
+    " --force`, and then edit or recreate the object": earlier_value_is_rejected,
+    "with a Role and a RoleBinding as its targets, and run `copyhold apply`": offer_as_a_tenant,
     "--to needs --approvers: name who may approve": offered("", "-n {home} --to a", AUTO, "--to a --approvers b", code=2),
     "name who may request the role with --to, or with --auto": offered("", "-n {home}", AUTO, code=2),
     "change the labels of the namespace, or use another --name": offered("-l offered=yes --auto a", AUTO, f"{AUTO} RENAMED"),

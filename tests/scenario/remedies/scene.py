@@ -4,7 +4,7 @@ import json
 import shlex
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -109,9 +109,10 @@ class Scene:
         finally:
             self.stage.api, self._user = before
 
-    def run(self, line: str) -> Result:
+    def run(self, line: str, stdin: str | None = None) -> Result:
         """Run `copyhold` with these arguments. The environment names the cluster."""
-        return CliRunner().invoke(main, shlex.split(line), env={"KUBECONFIG": str(self.kubeconfig())}, prog_name="copyhold")
+        environment = {"KUBECONFIG": str(self.kubeconfig())}
+        return CliRunner().invoke(main, shlex.split(line), stdin, env=environment, prog_name="copyhold")
 
     def output(self) -> str:
         """What the command `line` prints."""
@@ -124,6 +125,13 @@ class Scene:
         assert arguments, self.message
         assert result.exit_code == 0, result.output
         return result
+
+    def restart(self, **settings: Any) -> None:
+        """Start the controller with other flags. The keywords are those of ControllerSettings."""
+        [manager] = self.stage.managers
+        manager.stop()
+        manager.options = replace(manager.options, **settings)
+        manager.start()
 
     def create(self, *groups: Manifest, word: str = "app", **spec: Any) -> Manifest:
         """Create a parent. The last one is the subject of the test, and all must be Ready in the end."""

@@ -22,14 +22,6 @@ __all__ = ["run"]
 pytestmark = pytest.mark.soak
 
 
-def restart(scene: Scene, accounts: Accounts) -> None:
-    """Start the controller with other flags."""
-    [manager] = scene.stage.managers
-    manager.stop()
-    manager.options = replace(manager.options, accounts=accounts)
-    manager.start()
-
-
 @pytest.mark.parametrize(
     ("kind", "advice"),
     [
@@ -43,13 +35,13 @@ def test_advice_works_for_a_service_account_in_a_reserved_namespace(stage: Stage
     """A TenantResource can name only the ServiceAccounts of its own namespace, and all of them are refused."""
     scene = Scene(stage, kind)
     account, accounts = stage.service_account("deployer", scene.a, cluster_admin=True), Accounts(manager_namespace=scene.a)
-    restart(scene, accounts)
+    scene.restart(accounts=accounts)
     scene.create(group(X), serviceAccount={"name": account.name} | ({"namespace": scene.a} if kind == GLOBAL else {}))
     status = scene.says("AccountRefused", advice)
     assert ("name another one" in status) == (kind == GLOBAL)
     if advice.startswith("allow"):
         flag = status.partition("--allow-service-account ")[2].partition('"')[0]
-        restart(scene, replace(accounts, allowed=frozenset({Identity(*flag.split("/"))})))
+        scene.restart(accounts=replace(accounts, allowed=frozenset({Identity(*flag.split("/"))})))
     elif kind == GLOBAL:
         scene.edit(serviceAccount={"name": stage.account.name, "namespace": stage.account.namespace})
     else:

@@ -1,16 +1,17 @@
 """Each reason, and each advice with a command or a field, has a row in a table or is listed as an exception."""
 
+import re
 from pathlib import Path
 
 from apis.reasons import Reason
 from tests.docs.pages import ROOT
 from tests.scenario.permits.remedy_rows import PERMIT_ROWS
-from tests.scenario.remedies.command_rows import COMMAND_ROWS
-from tests.scenario.remedies.rows import ROWS
 from tests.scenario.remedies.sentences import advice, quoted_by
+from tests.scenario.remedies.tables import ALL_ROWS, TABLES
+
+WITHOUT_ROW = Path(__file__).with_name("without_row.txt")
 
 FOLLOWED = {
-    "test_accounts.py::test_parent_without_a_service_account_is_blocked_and_reports_the_remedy": "AccountMissing",
     "test_capsule_tenants.py::test_a_cordoned_namespace_waits_and_the_others_continue": "NamespaceCordoned",
     "test_capsule_tenants.py::test_nothing_is_pruned_while_tenants_are_unknown": "TenantsUnknown",
     "permits/test_exceptions.py::test_a_field_goes_from_the_permit_to_the_present_value_of_the_parent": "Overridden",
@@ -18,7 +19,6 @@ FOLLOWED = {
     "test_cleaned_up_jobs.py::test_a_job_runs_again_only_when_its_manifest_changes": "CleanedUp",
     "restart/test_restart.py::test_a_paused_deployment_is_reported_and_not_awaited": "RestartPending",
     "test_drift.py::test_two_writers_that_fight_are_slowed_down_and_reported": "Contested",
-    "test_fairness.py::test_a_tenant_at_its_limit_keeps_its_targets_and_gets_no_more": "TargetLimitReached",
     "test_generated_roles.py::test_a_deleted_prune_role_can_be_ended_while_its_parent_stays": "RoleDeletionPending",
     "apply/test_teams.py::test_a_new_account_in_a_tenants_namespace_needs_force_and_is_listed": "AccountExposed",
     "test_health.py::test_ready_and_dependants_follow_the_health_of_a_deployment": "Unhealthy",
@@ -31,11 +31,9 @@ FOLLOWED = {
     "test_rollout_waves.py::test_stages_pause_and_are_promoted_with_annotations": "RolloutPromotionIgnored",
     "test_upgrade.py::test_a_blocked_parent_keeps_a_namespace_that_left_before_the_upgrade": "KeptSinceUpgrade",
     "test_upgrade.py::test_a_system_namespace_stays_closed_until_an_edit": "ClosedSinceUpgrade",
-    "removal/test_access.py::test_immediate_frees_the_access_that_waits_for_its_wave": "RevocationPending",
     "removal/test_containers.py::test_a_namespace_is_orphaned_with_its_orphan_claim": "ContainsOrphan",
     "removal/test_containers.py::test_a_namespace_waits_for_a_target_that_another_parent_renders": "ConfirmationPending",
     "removal/test_waits.py::test_a_target_in_a_missing_namespace_reports_the_remedy": "NamespaceMissing",
-    "transfer/test_status.py::test_content_of_another_writer_is_named_until_it_is_removed": "OtherWriters",
     "remedies/test_blocked.py::test_a_parent_without_its_target_record_is_replaced": "Unresolved",
     "remedies/test_blocked.py::test_advice_works_for_a_service_account_in_a_reserved_namespace": "AccountRefused",
     "remedies/test_blocked.py::test_advice_works_for_a_target_that_may_belong_to_an_orphan_group": "OrphanUnmatched",
@@ -90,7 +88,7 @@ NO_ADVICE = """
     Missing Drifted Changed Unchanged Terminating ConditionNotMet NotWanted HeldByAnother Replaced Absent Waiting Restored
     AwaitingRestore ClusterObject RolloutPending Unavailable Stale VersionGone RemovedByManager Created ReviewNeeded
     ApprovalRecorded Approved Denied Activating Activated Retrying Expired RolloutWaveStarted RolloutResumed RolloutPromoted
-    RolloutCompleted Progressing Active Deleting TakeOver UnsafeValue SourcePending ContentsPending SubjectsRemoved HandedOver
+    RolloutCompleted Progressing Active Deleting TakeOver UnsafeValue SourcePending SubjectsRemoved HandedOver
 """
 """These report progress, end by themselves, or come only from earlier releases."""
 
@@ -104,23 +102,28 @@ QUOTING = """
 def test_each_reason_is_in_one_list() -> None:
     """For a new reason, add a row that follows its advice."""
     listed = " ".join((*FOLLOWED.values(), NO_ADVICE, QUOTING)).split()
-    assert sorted([*listed, *{row.reason for row in ROWS.values() if row.reason}]) == sorted(Reason)
+    assert sorted([*listed, *{row.reason for row in ALL_ROWS.values() if row.reason}]) == sorted(Reason)
+
+
+def test_no_row_hides_another() -> None:
+    """The name of a row is unique in all tables."""
+    assert len(ALL_ROWS) == sum(map(len, TABLES))
 
 
 def test_the_named_tests_exist() -> None:
     """A renamed test must be renamed here too."""
-    places = (name.split("::") for name in FOLLOWED)
+    places = (name.split("::") for name in (*FOLLOWED, *re.findall(r"[\w/]+\.py::\w+", WITHOUT_ROW.read_text())))
     assert [test for file, test in places if f"def {test}(" not in (ROOT / "tests/scenario" / file).read_text()] == []
 
 
 def without_row() -> set[str]:
     """The advice that no row follows, each as its file and its start."""
-    quotes = [words for row in (ROWS | COMMAND_ROWS).values() for words in row.remedies]
+    quotes = [words for row in ALL_ROWS.values() for words in row.remedies]
     followed = set(map(quoted_by, [*quotes, *PERMIT_ROWS]))
     return {f"{file}: {text[:80].strip()}" for file, text in advice() if (file, text) not in followed}
 
 
 def test_each_advice_has_a_row() -> None:
     """For a new message that names a command or a field, add a row that quotes it. Then delete its line from the file, if any."""
-    lines = Path(__file__).with_name("without_row.txt").read_text().splitlines()
+    lines = WITHOUT_ROW.read_text().splitlines()
     assert without_row() == {line for line in lines if line and not line.startswith("#")}

@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from manager.cli.commands import main
 from tests.realserver.access import Access
-from tests.scenario.remedies.rows import X, Y, in_a
+from tests.scenario.remedies.rows import X, Y, in_a, only_a
 from tests.scenario.remedies.scene import GLOBAL, LOCAL, Scene
 from tests.support.api import Api, Reply, ref
 from tests.support.missing_account import left_behind, let_pass
@@ -157,3 +157,19 @@ def test_explain_has_the_command_that_restores_a_secret(stage: Stage, server: Ac
     assert f"--include-namespaces {scene.a} " in shown
     assert "--selector copyhold.dev/managed --existing-resource-policy update" in shown
     assert "copyhold release" not in shown
+
+
+@SOAK
+def test_explain_shows_the_parents_if_the_refusal_cannot_name_them(stage: Stage, server: Access, tmp_path: Path) -> None:
+    """The API server uses the fixed message of a policy if the computed one is longer than 5 KiB."""
+    scene = Scene(stage)
+    for number in range(22):
+        scene.create(only_a(scene, X), word=f"{'long' * 55}{number}")
+    scene.check_ready()
+    parents = (scene.parent, *scene.others)
+    assert refused(add_key(scene), PROTECTION).endswith("make the change in its parent, which `copyhold explain` shows")
+    kubeconfig = str(server.kubeconfig(tmp_path / "kubeconfig"))
+    shown = CliRunner().invoke(main, ["explain", "configmap/x", "-n", scene.a, "--kubeconfig", kubeconfig])
+    assert [each for each in parents if each["metadata"]["name"] not in shown.stdout] == [], shown.output
+    scene.regroup(targets=[X | {"data": X["data"] | {"theirs": "1"}}])
+    stage.becomes(in_a(scene, X), lambda live: live["data"] == {"applied": "1", "theirs": "1"})

@@ -8,15 +8,14 @@ import pytest
 
 from apis.reasons import Reason
 from tests.realserver.access import Access
-from tests.scenario.remedies.command_rows import COMMAND_ROWS
-from tests.scenario.remedies.rows import ROWS
 from tests.scenario.remedies.scene import LOCAL, Row, Scene, Terminal
+from tests.scenario.remedies.tables import ALL_ROWS
 from tests.support.stage import Stage
 
 
 def cases() -> Iterator[object]:
     """Every remedy of every row, for each kind of parent. Only the first row runs outside the soak."""
-    for number, (name, row) in enumerate((ROWS | COMMAND_ROWS).items()):
+    for number, (name, row) in enumerate(ALL_ROWS.items()):
         marks = pytest.mark.soak if number else pytest.mark.essential
         for kind in row.kinds:
             for at, advice in enumerate(row.remedies):
