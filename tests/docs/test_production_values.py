@@ -82,5 +82,6 @@ def test_the_controller_ends_an_exception_without_its_runner_and_changes_no_othe
             assert "copyhold-controller-targets" in refusal.body["message"]
         assert "copyhold-controller-targets" in attacker.delete(deny).expect(403).body["message"]
         for name in ("copyhold-settings", "copyhold-permit-keys"):
-            own = api.get(ref("v1", "ConfigMap", name, NAMESPACE)).body
+            own = ref("v1", "ConfigMap", name, NAMESPACE)
+            eventually(lambda own=own: api.get(own).expect(200))  # the settings follow the shard by up to a second
             attacker.merge_patch(own, {"metadata": {"labels": {"checked": "true"}}}).expect(200)
