@@ -3,7 +3,7 @@
 from base64 import b64decode, b64encode
 from binascii import Error as Base64Error
 from collections.abc import Iterable
-from dataclasses import field, replace
+from dataclasses import field
 from hashlib import sha256
 from itertools import chain
 from operator import attrgetter
@@ -117,13 +117,13 @@ def decode(shard: Shard) -> dict[Key, Record]:
         strings = body["strings"]
         rows = list(zip(*body["columns"], strict=True))
         optional = [body.get(name) or [""] * len(rows) for name in ("groups", "bases", "items")]
-        records = [_record(strings, *values) for values in zip(rows, *optional, strict=True)]
+        rare: list[Manifest] = [{} for _ in rows]
         for at, change in body.get("changes", ()):
-            records[at] = replace(records[at], change=decode_change(change))
+            rare[at]["change"] = decode_change(change)
         for key, field in _SPARSE.items():
             for at, text in body.get(key, ()):
-                stored: Manifest = {field: intern(text)}
-                records[at] = replace(records[at], **stored)
+                rare[at][field] = intern(text)
+        records = [_record(strings, *values) for values in zip(rows, rare, *optional, strict=True)]
         for at, until in body.get("ends", ()):
             records[at] = with_until(records[at], until)
     except (KeyError, TypeError, ValueError, IndexError, AttributeError) as error:
@@ -155,7 +155,7 @@ def _flags(record: Record) -> int:
     )
 
 
-def _record(strings: list[str], row: Row, group_id: str, basis: str, item: str) -> Record:
+def _record(strings: list[str], row: Row, rare: Manifest, group_id: str, basis: str, item: str) -> Record:
     group, version, kind, namespace, resource, unit, tenant, account, reason, creation, deletion, message = map(
         strings.__getitem__, row[:TABLED]
     )
@@ -187,6 +187,7 @@ def _record(strings: list[str], row: Row, group_id: str, basis: str, item: str) 
         templated=bool(flags & 1024),
         selected=bool(flags & 2048),
         delayed=bool(flags & 4096),
+        **rare,
     )
 
 
