@@ -169,6 +169,19 @@ def test_the_resync_compares_and_writes_nothing(stage: Stage) -> None:
     assert manager.writes_since(mark) == []
 
 
+def test_a_new_namespace_emits_no_event_while_the_parent_stays_ready(stage: Stage) -> None:
+    tenant = stage.tenant("solar", of=stage.mark)
+    stage.namespace("first", tenant)
+    manager = stage.manager()
+    parent = every(stage, "quiet", group(config_map("x")))
+    stage.ready(parent)
+    manager.idle()
+    stage.namespace("second", tenant)
+    stage.becomes(parent, lambda live: live["status"]["summary"] == "reconciled 2 targets")
+    manager.idle()
+    assert [event.note for event in manager.told] == ["reconciled 1 target"]
+
+
 def test_change_of_state_emits_one_event(stage: Stage) -> None:
     namespace = stage.namespace("space", stage.tenant("solar", of=stage.mark))
     stage.create(config_map("taken", {"a": "theirs"}, namespace))

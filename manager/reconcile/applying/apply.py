@@ -379,11 +379,15 @@ def unit_of(decision: Decision) -> str:
 
 
 def announce_ready(ctx: ReconcileContext, state: ParentState, status: Manifest, success: Reason | None = None) -> bool:
-    """Emit an Event if the Ready condition changed, and return whether it did. `success` replaces the reason of Ready=True."""
+    """Emit an Event if the Ready condition changed, and return whether it did. `success` replaces the reason of Ready=True.
+
+    A reconcile of single units emits none while the parent stays Ready. Each new namespace would cause one for each parent.
+    """
     ready = next(condition for condition in status["conditions"] if condition["type"] == "Ready")
-    if ready["status"] == "Unknown" or not state.note_ready(ready["status"], ready["message"]):
-        return False
     good = ready["status"] == "True"
+    stays_ready = good and state.ready[0] == "True" and state.is_covered
+    if ready["status"] == "Unknown" or not state.note_ready(ready["status"], ready["message"]) or stays_ready:
+        return False
     reason = success if good and success else Reason(ready["reason"])
     ctx.observer.event(state.parent, "Normal" if good else "Warning", reason, ready["message"])
     return True
