@@ -16,7 +16,6 @@ from apis.kind import Kind, Parent
 from apis.meta import older
 from apis.problems import Gone, Problem, Stale, Unavailable
 from apis.values import value_class
-from manager.common.pacing import paced
 from manager.common.plan_memory import PlanMemory
 from manager.common.progress import Progress, ended
 from manager.common.source_budget import SourceBudget
@@ -35,8 +34,8 @@ from manager.reconcile.applying.apply import patch_finalizer, retry_delay
 from manager.reconcile.context import Clock, Observer, ReconcileContext, Reconciler, Result
 from manager.reconcile.hooks import Prune
 from manager.reconcile.impersonation import Impersonation
+from manager.reconcile.joined import apply_joined, find_joined
 from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.planning.live import resource_of
 from manager.reconcile.planning.plan_context import InstanceSource
 from manager.reconcile.pruning.finalize import prune_unguarded
 from manager.reconcile.pruning.outlook import has_bindings, revoke_overdue
@@ -56,7 +55,6 @@ from policy.kube.contents import grants_access
 from policy.memory import source_bytes
 from policy.plan.deletion import lacks_finalizer
 from policy.plan.ownership.returning import orphans_of
-from policy.record_index import RecordIndex
 from policy.settings import ControllerSettings
 
 log = structlog.get_logger("copyhold")
@@ -265,6 +263,7 @@ class Controller:
         with self.elector.writing(uid):
             state = await self._state(unpacked(parent), self.extensions.reconcilers[parent.kind])
             if has_bindings(state):
+                await self._watch_targets(state)
                 await revoke_overdue(self.ctx, state)
         self._pack_state(uid)
 
@@ -334,7 +333,13 @@ class Controller:
             parent = await patch_finalizer(self.cluster, parent, present=True)
 
         state = await self._state(parent, reconciler)
-        if known is None and self._can_wait(state, work):
+        joined = find_joined(self.ctx, state) if known is None and is_ready(state.parent) else frozenset()
+        if joined and state.inventory.layout.shards:  # a small parent is planned at once
+            await apply_joined(self.ctx, state, joined)
+            self.queue.add(uid)  # behind the other parents, which may lack targets too
+            return
+        await self._watch_targets(state)
+        if known is None and not joined and self._can_wait(state, work):
             self.queue.add(uid)
             return
 
@@ -364,7 +369,7 @@ class Controller:
         return self._serves(parent) and not leaving and self.elector.holds(parent.uid)
 
     async def _state(self, parent: Parent, reconciler: Reconciler) -> ParentState:
-        """The state of a parent. The first call loads the inventory, and waits for the watches on its targets."""
+        """The state of a parent. The first call loads the inventory."""
         state = self.states.get(parent.uid)
         if state is None or _has_new_transition(state.parent, parent):
             state = await self._load_state(parent, reconciler)
@@ -376,19 +381,18 @@ class Controller:
 
     async def _load_state(self, parent: Parent, reconciler: Reconciler) -> ParentState:
         inventory = await Inventory.load(self.cluster, parent)
-        kinds = {(key.group, key.kind): record for key, record in inventory.records.items() if record.resource}
-        self.informers.begin(map(resource_of, kinds.values()))  # the API server lists them while the records are indexed
-
-        records = RecordIndex()
-        async for key, record in paced(inventory.records.items()):
-            records[key] = record
+        records = await inventory.indexed()
         may_be_lost = not records and parent.kind.finalizer in parent.finalizers
         if may_be_lost and await reconciler.inventory_lost(parent):
             records.update(await recover(self.cluster, parent))
 
-        state = ParentState(parent, inventory, records, pruned_of(parent), ready_of(parent), orphans=orphans_of(parent))
-        await self.informers.targets(kinds_of(state))
-        return state
+        return ParentState(parent, inventory, records, pruned_of(parent), ready_of(parent), orphans=orphans_of(parent))
+
+    async def _watch_targets(self, state: ParentState) -> None:
+        """Wait for the watches on the recorded targets, once for each state."""
+        if not state.is_watched:
+            await self.informers.targets(kinds_of(state))
+            state.note_watched()
 
     def _requeue(self, state: ParentState, result: Result, started: float, *, whole: bool) -> None:
         uid = state.parent.uid

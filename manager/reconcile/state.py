@@ -97,6 +97,7 @@ class ParentState:
     unguarded: Parent | None = None  # the last version of the parent, if it was deleted while it had no finalizer
     health: dict[Key, Checked] = field(default_factory=dict)  # every change of these targets triggers a reconcile
     rollout: RolloutState | None = None
+    is_watched: bool = False  # the controller has waited for the watches on the recorded targets
     was_interrupted: bool = False
     has_uncounted: bool = False  # the TargetRecords have new targets that the status does not count yet
     revocations: Mapping[Key, Revocation] = field(default_factory=dict)  # the withdrawn access that remains
@@ -144,6 +145,10 @@ class ParentState:
         """Whether a target is pruned."""
         record = self.records.get(key)
         return record is None or bool(record.gone)
+
+    def note_watched(self) -> None:
+        """The controller has waited for the watches on the recorded targets."""
+        self.is_watched = True
 
     def note_checked(self) -> None:
         """The templates and conditions of this generation are valid."""

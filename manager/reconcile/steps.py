@@ -154,7 +154,8 @@ class Steps:
         self.state.accept(proposal, units)
         self.state.retries.reset(WHOLE)
         self.waves.accept(proposal, units)
-        self.ctx.scheduler.watch(proposal)
+        if self.state.is_watched:  # otherwise the first list of a kind would delay the targets of `apply_joined`
+            self.ctx.scheduler.watch(proposal)
         if has_bindings(self.state):
             self._note_unrendered(proposal, units)
 

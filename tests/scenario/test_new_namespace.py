@@ -24,7 +24,8 @@ def served(stage, monkeypatch):
     stage.namespace("first", tenant)
     selector = {"matchLabels": {"of": stage.mark}}
     names = [f"base-{number}" for number in range(PARENTS)]
-    parents = [stage.global_resource(name, group(config_map(name)), _failing(name), tenantSelector=selector) for name in names]
+    groups = {name: (group(config_map(name), policy={"protect": False}), _failing(name)) for name in names}
+    parents = [stage.global_resource(name, *groups[name], tenantSelector=selector) for name in names]
     for parent in parents:
         stage.ready(parent)
     requests(it)
@@ -73,6 +74,33 @@ def test_a_restart_before_the_report_loses_no_target(stage, served):
         stage.delete(parent)
     for number in range(PARENTS):
         stage.gone(ref("v1", "ConfigMap", f"base-{number}", second))
+
+
+def test_a_restart_creates_the_targets_of_a_new_namespace_before_it_repairs_any(stage, served):
+    it, tenant, parents = served
+    it.manager.stop()
+    first, second = stage.name("first"), stage.namespace("second", tenant)
+    deleted = [ref("v1", "ConfigMap", f"base-{number}", first) for number in range(PARENTS)]
+    for target in deleted:
+        stage.delete(target)
+    it.calls.clear()
+
+    it.manager.start()
+    for parent, target in zip(parents, deleted, strict=True):
+        stage.there(target)
+        stage.becomes(parent, lambda live: live["status"]["records"]["ready"] == 2)
+    applies = [call.namespace for call in it.calls if call.resource.kind == "ConfigMap" and call.writes]
+    assert applies == [second] * PARENTS + [first] * PARENTS
+    assert writes(it)[: 2 * PARENTS] == ["TargetRecord", "ConfigMap"] * PARENTS
+
+
+def test_a_failure_in_a_namespace_that_was_created_before_a_restart_is_reported(stage, served):
+    it, tenant, parents = served
+    it.manager.stop()
+    second = stage.namespace("second", tenant, fails="yes")
+    it.manager.start()
+    for parent in parents:
+        assert second in stage.ready(parent, "False")["message"]
 
 
 async def _drop_reports(controller):

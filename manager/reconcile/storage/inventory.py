@@ -21,6 +21,7 @@ from apis.meta import FINALIZER, GROUP, Key, Manifest, older
 from apis.problems import Blocked, Gone, Invalid, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
+from manager.common.pacing import paced
 from manager.kube.interfaces import Cluster, Resource
 from manager.reconcile.planning.live import read_parent
 from manager.reconcile.storage.packed import packed
@@ -126,6 +127,15 @@ class Inventory:
                 if fresh.resource_version == parent.resource_version:
                     raise
                 parent = fresh
+
+    async def indexed(self) -> RecordIndex:
+        """A copy of the loaded records. A save of this copy encodes only the TargetRecords of its changes."""
+        index = RecordIndex()
+        async for key, record in paced(self.records.items()):
+            index[key] = record
+        index.drain()
+        self._saved = index
+        return index
 
     def see(self, parent: Parent) -> None:
         """Adopt the resourceVersion of a newer parent whose status is unchanged. That avoids a conflict on the next save."""

@@ -1,0 +1,21 @@
+"""Finds the namespaces that have joined a parent while no controller was running."""
+
+from collections.abc import Set
+
+from apis.intent import Intent
+from apis.record import SHARED
+from policy.tenancy import BY_NAMESPACE, Tenancy, select, serves, terminating
+
+
+def joined_units(intent: Intent, world: Tenancy, recorded: Set[str], *, reserved: frozenset[str]) -> frozenset[str]:
+    """The namespaces without a record, if they may get their targets before the others are planned. Raises like `select`.
+
+    They may not if a rollout has to compare the inputs first. Nor may they if another namespace has left, because their
+    targets would raise the delete budget for its removals.
+    """
+    if intent.scope.kind not in BY_NAMESPACE or intent.rollout is not None:
+        return frozenset()
+    units = select(intent, world, reserved=reserved).units.values()
+    served = frozenset(unit.key for unit in units if any(serves(group, unit, world) for group in intent.groups))
+    left = (world.namespaces.get(unit) for unit in recorded - served - {SHARED})
+    return frozenset() if any(namespace and not terminating(namespace) for namespace in left) else served - recorded
