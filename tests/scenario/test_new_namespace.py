@@ -4,6 +4,7 @@ import pytest
 
 from manager.reconcile.planning.plan_context import NO_UNIT
 from tests.support.api import eventually, ref
+from tests.support.faults import Faulty, kill_after
 from tests.support.interleaving import Interleaved
 from tests.support.scenario.request_counts import requests
 from tests.support.stage import config_map, group
@@ -101,6 +102,31 @@ def test_a_failure_in_a_namespace_that_was_created_before_a_restart_is_reported(
     it.manager.start()
     for parent in parents:
         assert second in stage.ready(parent, "False")["message"]
+
+
+@pytest.mark.parametrize("kind", ["TargetRecord", "ConfigMap"])
+def test_a_crash_after_the_first_write_of_a_restart_loses_no_target(stage, served, kind):
+    it, tenant, parents = served
+    it.manager.stop()
+    second, killed = stage.namespace("second", tenant), []
+
+    def judge(call):
+        if call.writes and call.resource.kind == kind:
+            killed.append(call)
+            return kill_after
+        return None
+
+    it.manager.wrap = lambda cluster: Faulty(cluster, judge)
+    it.manager.start()
+    eventually(lambda: killed and (kind == "TargetRecord" or stage.there(ref("v1", kind, killed[0].name, second))))
+    it.manager.stop()
+    for parent in parents:
+        stage.api.delete(parent).expect(200)
+    it.manager.wrap = lambda cluster: cluster
+    it.manager.start()
+    for number, parent in enumerate(parents):
+        stage.gone(parent, timeout=60)
+        stage.api.get(ref("v1", "ConfigMap", f"base-{number}", second)).expect(404)
 
 
 async def _drop_reports(controller):

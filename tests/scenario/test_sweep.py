@@ -117,15 +117,3 @@ def test_a_fault_between_batches_leaks_nothing(
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         struck = runner.run(sweep(stories, manager_access, numbers, fault, writes_only=writes_only))
     assert struck >= 41 // STRIDE
-
-
-@pytest.mark.soak
-@pytest.mark.parametrize("scenario", [CrashScenario])
-def test_a_crash_of_a_parent_with_target_records_leaks_nothing(
-    stories: list[Story], manager_access: Access, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """After a restart, such a parent saves only the changed TargetRecords, and may apply before its first full reconcile."""
-    monkeypatch.setattr("policy.inventory.layout.INLINE", 0)
-    with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        struck = runner.run(sweep(stories, manager_access, every(stride(3), 0), kill_after, writes_only=False))
-    assert struck >= 41 // stride(3)
