@@ -91,8 +91,11 @@ async def _write(
         parents = await write_change(session, change, unwritten)
         warn(unwritten)
         outcomes = await reconcile(session, parents, options.timeout, show_outcome, _repaired(change))
-    failed = (parent for parent, outcome in zip(parents, outcomes, strict=True) if outcome.state is State.FAILED)
-    lacking = [parent for parent in failed if await _lacks_roles(session, change, parent, options)]
+    # A parent with an incomplete plan can be Ready through the other roles of its ServiceAccount.
+    unplanned = {report.parent.ref.key for report in change.forecast.unknown if not is_second}
+    states = zip(parents, (outcome.state for outcome in outcomes), strict=True)
+    unsure = (each for each, state in states if state is State.FAILED or (state is State.READY and each.ref.key in unplanned))
+    lacking = [parent for parent in unsure if await _lacks_roles(session, change, parent, options)]
     for parent in lacking:
         if not is_second and parent.kind is TENANT_RESOURCE:  # a tenant learns its other namespaces only from the status
             say(f"copyhold: {parent} needs further permissions, which its status has revealed: a second plan follows")

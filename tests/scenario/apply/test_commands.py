@@ -141,6 +141,9 @@ def test_a_tenant_needs_only_the_role_admin_in_its_namespaces(stage, admin, tmp_
     }
     assert "a second plan follows" in alice.run(f"apply --yes -n {home}", parent)
     stage.read(config_map("a", None, other))
+    twin = parent | ref(VERSION, "TenantResource", stage.name("twin"))  # the roles of `app` make it Ready at once
+    assert "a second plan follows" in alice.run(f"apply --yes -n {home}", twin)
+    alice.run(f"delete tr/{stage.name('twin')} --yes -n {home}")
     assert "is Ready" in alice.run(f"reconcile tr/{stage.name('app')} -n {home}")
     with_data = parent | {"spec": parent["spec"] | {"resources": [{"targets": [A, CLAIM]}]}}
     alice.run(f"apply --yes -n {home}", with_data)
