@@ -75,8 +75,9 @@ async def existing_parents(cluster: ApiCluster, kind: Kind, namespace: str = "")
 
 async def living_for(cluster: ApiCluster, manifest: Manifest) -> dict[str, str]:
     """`living`, as far as it concerns one object. For the target of one TenantResource, it lists only that namespace."""
-    if tenant_account(manifest) is None or len(parents_of(manifest)) > 1:
-        return await living(cluster)
+    uids = parents_of(manifest)
+    if tenant_account(manifest) is None or len(uids) > 1:
+        return await living(cluster) if uids else {}
     (parent,) = locking_parents(manifest)
     return await existing_parents(cluster, parent.kind, parent.namespace)
 

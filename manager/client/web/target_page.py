@@ -53,6 +53,8 @@ async def show(page: Page) -> web.Response:
 
 async def _manifest(viewer: Viewer, parent: Parent, cell: Cell) -> LiveManifest:
     key, resource = cell.record.key, resource_of(cell.record)
+    if not resource.plural:
+        return LiveManifest(None, "The parent has not applied this target, because its manifest is not valid.")
     is_secret = key[:2] == (SECRETS.group, SECRETS.kind)
     try:
         found = await viewer.cluster.get(resource, key.namespace, key.name, metadata=is_secret)

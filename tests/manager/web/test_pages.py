@@ -73,6 +73,15 @@ def wide_parent(namespaces: int) -> tuple[dict, str]:
     return {"wide": parent, **shards}, str(refs[-1].key)
 
 
+async def test_the_page_of_a_target_that_was_never_rendered_reads_no_object(served) -> None:
+    record = Record(ref("odd", namespace="team"), "", False, "team", "", reason=Reason.RENDER_FAILED, message="quote it")
+    status = plan_write("uid", StoredInventory(), {record.key: record}).status
+    serve_objects(served, {"wide": {"apiVersion": GLOBAL.api_version, "kind": GLOBAL.kind, "metadata": WIDE, "status": status}})
+    served.viewer.cluster.list = AsyncMock(return_value=Mock(items=[]))
+    response = await served.client.get(GRID.replace("resources", "targets", 1), params={"target": str(record.key)})
+    assert "its manifest is not valid" in response.raise_for_status().text
+
+
 @pytest.mark.e2e
 @pytest.mark.parametrize(("namespaces", "cells"), [(1000, 500), (1, 50)])
 async def test_a_page_of_10000_targets_is_small_and_starts_with_the_failure(served, namespaces: int, cells: int) -> None:

@@ -69,6 +69,7 @@ def test_a_namespace_admin_unlocks_the_targets_of_a_tenant_resource(stage, serve
             assert finding["command"] == f"copyhold release Secret {name} --namespace {scene.b}"
             follow(scene, f"{finding['command']} --yes")
         assert left(scene, f"-n {scene.b}") == []
+        assert "nothing to remove" in scene.run(f"release secret/x -n {scene.b} --yes").output
         scene.api.delete(ref("v1", "Secret", "x", scene.b)).expect(200)
 
 
