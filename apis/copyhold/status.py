@@ -248,7 +248,7 @@ class ResourceStatus(Status):
     """The observed state of this object and its targets."""
 
     summary: str | None = None
-    """The message of the Ready condition, shortened for `kubectl get`."""
+    """The message of the Ready condition, shortened for `kubectl get`. A cordoned parent may show its drift instead."""
     failures: tuple[Failure, ...] | None = None
     """The first causes in the messages of the conditions `Ready` and `PruneBlocked`, in parts. Permits do not have it."""
     service_account: StatusAccount | None = None

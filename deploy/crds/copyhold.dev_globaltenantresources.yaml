@@ -1140,7 +1140,8 @@ spec:
                 type: integer
                 format: int64
               summary:
-                description: The message of the Ready condition, shortened for `kubectl get`.
+                description: The message of the Ready condition, shortened for `kubectl get`. A cordoned parent may show its
+                  drift instead.
                 type: string
               failures:
                 description: The first causes in the messages of the conditions `Ready` and `PruneBlocked`, in parts. Permits

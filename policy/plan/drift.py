@@ -46,7 +46,7 @@ def difference_of(decision: Decision) -> Difference | None:
 
 @value_class
 class Drift:
-    """The result of one comparison. `unknown` says why it is incomplete."""
+    """The result of one comparison. `unknown` says why it is incomplete, and `counts` then has no zero."""
 
     generation: int
     at: datetime
@@ -60,7 +60,8 @@ class Drift:
         keys = {each: sorted(key for key, difference in found.items() if difference is each) for each in Difference}
         parts = (f"{counted(len(same), 'target')} {_WORDS[each]} ({_names(same)})" for each, same in keys.items() if same)
         unknown = f"not all targets could be compared: {problems[0]}" if problems else ""
-        return cls(generation, at, {each: len(same) for each, same in keys.items()}, ", ".join(parts), unknown)
+        counts = {each: len(same) for each, same in keys.items() if same or not problems}
+        return cls(generation, at, counts, ", ".join(parts), unknown)
 
     def is_due(self, generation: int, now: datetime, resync: float) -> bool:
         """Whether a comparison is due without a request. A change of a source or a target causes none."""
@@ -71,7 +72,9 @@ class Drift:
         """The status, the reason and the message of the condition `Drifted`."""
         if self.listing:
             return "True", Reason.DRIFTED, "; ".join(filter(None, (self.listing, self.unknown)))
-        return ("Unknown", Reason.UNRESOLVED, self.unknown) if self.unknown else ("False", Reason.UNCHANGED, "no target differs")
+        if self.unknown:
+            return "Unknown", Reason.UNRESOLVED, self.unknown
+        return "False", Reason.UNCHANGED, "no target differed at the last comparison"
 
 
 def _names(keys: Iterable[Key]) -> str:

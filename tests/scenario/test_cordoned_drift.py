@@ -39,7 +39,7 @@ def test_it_compares_at_the_resync_and_on_request(stage):
     a, b = config_map("a", {"v": "1"}), config_map("b")
     stage.ready(parent := create(stage, group(a, b, policy=OPEN)))
     stage.edit(parent, cordoned=True)
-    assert drift(stage, parent, "False") == "no target differs"
+    assert drift(stage, parent, "False") == "no target differed at the last comparison"
     since = len(manager.sent)
     stage.api.merge_patch(config_map("a", namespace=first), {"data": {"v": "2"}}).expect(200)
     stage.api.delete(config_map("a", namespace=second)).expect(200)
@@ -48,6 +48,7 @@ def test_it_compares_at_the_resync_and_on_request(stage):
 
     later(manager, hours=1)
     assert drift(stage, parent) == f"1 target missing (ConfigMap {second}/a), 1 target different (ConfigMap {first}/a)"
+    assert stage.read(parent)["status"]["summary"].startswith("cordoned: 1 target missing")
     (state,) = manager.controller.states.values()
     manager.metrics.parent(state.parent.ref, _share(state))
     labels = {"kind": "GlobalTenantResource", "namespace": "", "name": parent["metadata"]["name"], "state": "missing"}
@@ -82,8 +83,10 @@ def test_a_parent_that_is_created_cordoned_reports_what_it_would_take_over(stage
 
 @pytest.mark.e2e
 def test_a_failed_rendering_is_not_reported_as_no_drift(stage):
-    stage.manager()
+    manager = stage.manager()
     Rollouts(stage, 1)
     stage.ready(parent := create(stage, group(config_map("a", {"v": "1"}))))
     stage.edit(parent, cordoned=True, resources=[group(config_map("a", {"v": "{{ namespace.missing.field }}"}))])
     assert drift(stage, parent, "Unknown").startswith("not all targets could be compared")
+    (state,) = manager.controller.states.values()
+    assert _share(state).drift == {}

@@ -73,6 +73,7 @@ def test_a_misspelled_label_and_then_a_cordon_are_named(stage, platform):
     assert f"held back {title} | it is cordoned" in output
     assert "needs attention" not in output
     assert "held back: it is cordoned" in platform(f"explain secret/registry -n {shop}")
+    assert "the state is from before the cordon" in platform(f"explain secret/registry -n {served}")
 
     stage.edit(parent, cordoned=False)
     eventually(lambda: entry(platform, parent, shop) == SERVED)

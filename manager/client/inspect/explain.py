@@ -134,6 +134,11 @@ async def explain(planner: Planner, word: str, namespace: str = "", field: str =
     )
 
 
+def _cordon_note(parent: Parent) -> str:
+    command = f"copyhold status {parent.argument}"
+    return f"the parent is cordoned, so it repairs nothing, and the state is from before the cordon: `{command}` shows the drift"
+
+
 def _unlisted_claim(live: Manifest, hold: Holding, *, is_partial: bool) -> ParentClaim:
     """The claim of a parent that is not among the listed ones."""
     if is_library(hold.manager):
@@ -187,7 +192,9 @@ class _Explainer:
                 found.append(ParentClaim(str(parent), problem=problem))
                 continue
             if parent.uid in held or record is not None:
-                found.append(await self._claim(parent, held.get(parent.uid), record))
+                claim = await self._claim(parent, held.get(parent.uid), record)
+                is_outdated = record is not None and parent.cordoned and not parent.deleting
+                found.append(replace(claim, notes=(_cordon_note(parent), *claim.notes)) if is_outdated else claim)
         if live is not None:
             found += [
                 _unlisted_claim(live, held[uid], is_partial=self.is_partial)

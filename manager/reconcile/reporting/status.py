@@ -98,7 +98,7 @@ def report(status_input: StatusInput) -> Manifest:
         "observedGeneration": status_input.parent.generation,
         "conditions": conditions(status_input, before.get("conditions") or []),
     }
-    status |= summary_field(status_input.parent, status["conditions"][0]["message"])
+    status |= summary_field(status_input.parent, _headline(status["conditions"][0], status_input.drift))
     if status_input.identity is not None:
         status["serviceAccount"] = {"namespace": status_input.identity.namespace, "name": status_input.identity.name}
     elif "serviceAccount" in before:
@@ -138,6 +138,12 @@ def heirs(records: Mapping[Key, Record]) -> list[str]:
     """The value of `status.heirs`."""
     waiting = indexed(records).with_reason(Reason.HANDOVER_PENDING)
     return sorted({uid for record in waiting if record.change for uid in record.change.heirs})
+
+
+def _headline(ready: Manifest, drift: Drift | None) -> str:
+    """A cordon keeps the last Ready message, which would hide the drift from `kubectl get`."""
+    found = (drift.listing or drift.unknown) if drift else ""
+    return f"cordoned: {found}" if found and ready["status"] == "True" else str(ready["message"])
 
 
 def summary_field(parent: Parent, message: str) -> Manifest:
