@@ -167,6 +167,8 @@ def _target_lines(found: Explanation) -> Iterator[str]:
     for condition in found.parent.status.get("conditions") or ():
         if condition["type"] == "Ready":
             yield _row("ready", f"{condition['status']}, {condition['reason']}: {condition['message']}")
+        elif condition["type"] == "Drifted":
+            yield _row("cordoned", f"the states are from before the cordon; {condition['message']}")
     some = f"{len(found.targets)}" if found.targets else "0 so far: `copyhold plan` shows what it would create"
     yield _row("targets", some)
     for record in found.targets:
