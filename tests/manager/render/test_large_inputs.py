@@ -96,7 +96,7 @@ async def test_a_large_context_is_sent_once_for_many_namespaces() -> None:
 
     async def recorded(frame: bytes, needs: str) -> list[Any]:
         frames.append(frame)
-        return [{"documents": [], "warnings": []} for _ in range(200)]
+        return [{"documents": [], "warnings": [], "varies": False} for _ in range(200)]
 
     renderer._dispatcher.ask = recorded  # type: ignore[method-assign]
     group, context = Group("g"), [stored()]

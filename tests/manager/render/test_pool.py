@@ -90,7 +90,7 @@ async def test_shared_objects_are_sent_once() -> None:
 
     async def recorded(frame: bytes, needs: str) -> list[Any]:
         frames.append(frame)
-        return [{"documents": [], "warnings": []} for _ in range(200)]
+        return [{"documents": [], "warnings": [], "varies": False} for _ in range(200)]
 
     renderer._dispatcher.ask = recorded  # type: ignore[method-assign]
     group = Group("g", targets=(config(a="x" * 10_000),))
