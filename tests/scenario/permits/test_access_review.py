@@ -65,7 +65,7 @@ def test_an_auditor_needs_two_commands(permits: Permits, audited: RealServer, ku
     assert "other namespaces is missing" in run("permit report", reviewer).stderr
     with running(configs[auditor]) as console, signed_in(console.address) as client:
         page = client.get(f"report?namespace={home}&since=30d").text
-        assert all(text in page for text in (holder, reviewer, "ClusterRole admin", "trail verified", "access may remain"))
+        assert all(text in page for text in (holder, reviewer, "ClusterRole admin", "Signatures verified", "access may remain"))
         assert "<img src=x" not in page
         assert row["name"] not in client.get("report?namespace=other").text
         assert client.get("report?since=soon").status_code == 422

@@ -257,7 +257,7 @@ def test_a_cordoned_parent_compares_on_request_and_lists_each_drifted_target(sta
     parent = once(stage, "baseline", group(*targets, policy={"protect": False}))
     stage.edit(parent, cordoned=True)
     admin, name = sign_in(), parent["metadata"]["name"]
-    shows(admin, path(parent), f"{name} Cordoned", "No target differs")
+    shows(admin, path(parent), f"{name} Cordoned", "No target differed at the last comparison")
     stage.api.merge_patch(targets[0], {"data": {"v": "edited"}}).expect(200)
     for target in targets[1:]:
         stage.delete(target)
