@@ -29,7 +29,7 @@ class OwnObjects:
             record.key._replace(namespace=record.key.namespace or namespace): record for record in records if record.uid
         }
         self.stored = stored
-        self.found: set[Key] = set()  # the targets that `find` has read
+        self.found: dict[Key, Manifest | None] = {}  # the results of `find`
         self._inputs = inputs
         self._stored = {key_of(item.manifest, namespace): item.manifest for item in stored}
         self._live: dict[tuple[Key, str], Manifest | None] = {}
@@ -65,7 +65,7 @@ class OwnObjects:
 
     async def find(self, key: Key, version: str = "") -> Manifest | None:
         """A recorded target as `lookup` finds it, by default in its recorded version."""
-        self.found.add(key)
+        self.found[key] = None
         record = self.records[key]
         resource = replace(resource_of(record), version=version or record.ref.version)
         try:
@@ -74,7 +74,8 @@ class OwnObjects:
             if problem.reason != Reason.KIND_UNKNOWN:
                 raise
             return None
-        return looked_up(live, record, self._stored.get(key), self._inputs.parent.manager)
+        found = self.found[key] = looked_up(live, record, self._stored.get(key), self._inputs.parent.manager)
+        return found
 
     async def among(self, objects: Objects) -> Objects:
         """The recorded targets that stand for these objects. For a generated name, those are all targets of the kind."""
@@ -109,9 +110,9 @@ class OwnLookup:
     """The `Lookup` of one run of helm. It finds the `assumed` objects as if they were applied."""
 
     def __init__(self, own: OwnObjects, assumed: Objects = ()) -> None:
-        self.was_called = False
         self.found = False
         self._own = own
+        self._asked: set[Key] = set()
         self._assumed: Mapping[Key, Manifest] = {key_of(item.manifest, own.namespace): item.manifest for item in assumed}
         self._keys: dict[tuple[str, str, str], list[Key]] = {}  # by group, kind and name; the empty name has all
         for key in sorted(own.records.keys() | self._assumed.keys()):
@@ -120,11 +121,21 @@ class OwnLookup:
 
     async def __call__(self, kind: ServedKind, namespace: str, name: str) -> list[Manifest]:
         """The instance's objects of a kind. An empty namespace or name matches all."""
-        self.was_called = True
+        self._asked.add(Key(kind.group, kind.kind, namespace, name))
         keys = [key for key in self._keys.get((kind.group, kind.kind, name), ()) if namespace in ("", key.namespace)]
         objects = [manifest for key in keys if (manifest := await self._find(key, kind))]
         self.found = self.found or bool(objects)
         return objects
+
+    def has_asked_for(self, objects: Objects) -> bool:
+        """Whether a call would have found one of these objects, if they were applied."""
+        keys = (key_of(item.manifest, self._own.namespace) for item in objects)
+        return any(
+            key._replace(namespace=namespace, name=name) in self._asked
+            for key in keys
+            for namespace in (key.namespace, "")
+            for name in (key.name, "")
+        )
 
     async def _find(self, key: Key, kind: ServedKind) -> Manifest | None:
         manifest = normalise(self._assumed[key]) if key in self._assumed else await self._own.find(key, kind.version)

@@ -24,7 +24,7 @@ from policy.stakater.generated.fields import (
     settled,
     with_fields_of,
 )
-from policy.stakater.generated.preserved import altered_secrets, rendered_once, with_preserved_keys
+from policy.stakater.generated.preserved import altered_secrets, rendered_once, with_fixed_keys, with_preserved_keys
 from policy.stakater.generated.status import regenerated_fields
 
 SETTLING_RUNS = 2
@@ -58,7 +58,7 @@ class ChartProbe:
         installed = await self._render_installation(lookup)
         kept = None
         if lookup.found and installed is not None:
-            kept = await self.lane.run(as_stored, first, installed, self.own.stored, frozenset(self.own.found), namespace)
+            kept = await self.lane.run(as_stored, first, installed, self.own.stored, dict(self.own.found), namespace)
 
         if kept is not None:
             objects = kept
@@ -72,10 +72,11 @@ class ChartProbe:
             omitted = await self._with_live_values(omitted)
         objects = omitted + objects
 
-        if looks_up and self.capabilities is not None and not lookup.was_called and not omitted:
-            return objects, output[1]  # no answer of `lookup` can change this rendering
-        if kept is None or omitted:
+        may_ask_more = not looks_up or self.capabilities is None or bool(omitted)
+        if may_ask_more or (kept is None and (lookup.found or lookup.has_asked_for(objects))):
             objects = await self._settle(objects, capabilities)
+        elif not lookup.has_asked_for(await self.lane.run(with_fixed_keys, objects)):
+            return objects, output[1]  # `lookup` would give the same answers in a further run
         return await self._find_preserved(objects, capabilities), output[1]
 
     async def _render_installation(self, lookup: OwnLookup) -> Objects | None:

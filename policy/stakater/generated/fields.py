@@ -4,8 +4,9 @@ A field is *generated* if it differs between two renderings of the same inputs. 
 URL and certificate that depends on it.
 """
 
+import re
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence, Set
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
 from typing import Any, NamedTuple
@@ -25,6 +26,9 @@ MAX_FIELDS = 10_000
 
 MAX_CHARACTERS = 2 << 20
 """The total length of their values, for the same reason."""
+
+_POD_ANNOTATIONS: Path = ("template", "metadata", "annotations")
+_SHA256 = re.compile(r"[0-9a-f]{64}")
 
 
 class GeneratedField(NamedTuple):
@@ -197,24 +201,53 @@ def settled(objects: Objects, rendered_again: Objects, namespace: str) -> Object
     return set_values(tuple(result), again)
 
 
-def as_stored(objects: Objects, installed: Objects, stored: Objects, found: Set[Key], namespace: str) -> Objects | None:
-    """The objects with their stored fields, if `lookup` has kept every generated value. None if more renderings must tell.
+def as_stored(
+    objects: Objects, installed: Objects, stored: Objects, found: Mapping[Key, Manifest | None], namespace: str
+) -> Objects | None:
+    """The objects with their stored fields, if two renderings confirm those. None if more renderings must tell. Raises Invalid.
 
-    `objects` were rendered with a `lookup` that has read the targets in `found`, and `installed` without `lookup`.
+    `objects` were rendered with a `lookup` that has `found` these targets, and `installed` without `lookup`.
+    A field that has another value is volatile in the result, unless it is a checksum. An edit can therefore still keep it.
     """
     if _identities(objects, namespace) != _identities(installed, namespace):
         return None
     result = []
+    has_settled = False  # `lookup` keeps a value that was volatile
     for item, fresh, other in zip(objects, installed, counterparts(objects, stored, namespace), strict=True):
-        earlier = other or RenderedObject({})
-        if key_of(item.manifest, namespace) in found and item.manifest != earlier.manifest:
-            return None  # `lookup` will find something else after the apply
+        earlier, key = other or RenderedObject({}), key_of(item.manifest, namespace)
         paths = set(islice(differences(decoded(item.manifest), decoded(fresh.manifest)), MAX_FIELDS + 1))
-        fields = tuple(field._replace(volatile=False) for field in earlier.fields if field.path in paths and not field.doubtful)
+        known = replace(item, fields=tuple(field for field in earlier.fields if field.path in paths and not field.doubtful))
+        values, before, live = map(known.values_in, (item.manifest, earlier.manifest, found.get(key)))
+        if not paths == values.keys() == before.keys():
+            return None
+        if key in found and _without_labels(with_values(item.manifest, before)) != _without_labels(earlier.manifest):
+            return None  # `lookup` will find something else after the apply
+        changed = {path for path in paths if values[path] != before[path]}
+        if not all(_may_change(field, values[field.path], live) for field in known.fields if field.path in changed):
+            return None
+        has_settled = has_settled or any(field.volatile and field.path not in changed for field in known.fields)
+        fields = tuple(field._replace(volatile=field.volatile and field.path in changed) for field in known.fields)
         result.append(replace(item, fields=fields))
-        if len(fields) != len(paths) or result[-1].values_in(item.manifest) != result[-1].values_in(earlier.manifest):
+
+    # An edit keeps a volatile value by its words and quotes, so those must be as the new template has them.
+    volatile = [{field for field in item.fields if field.volatile} for item in result]
+    if any(volatile):
+        compared = zip(volatile, find_generated(objects, installed, namespace), strict=True)
+        if has_settled or not all(fields.issubset(item.fields) for fields, item in compared):
             return None
     return tuple(result)
+
+
+def _without_labels(manifest: Manifest) -> Manifest:
+    """Most charts put their version into the labels of each object."""
+    return decoded(manifest) | {"metadata": manifest.get("metadata", {}) | {"labels": None}}
+
+
+def _may_change(field: GeneratedField, value: object, live: Mapping[Path, object]) -> bool:
+    """Whether the new value of a stored field is expected: a new random one, or the checksum that restarts Pods."""
+    if field.volatile:
+        return live.get(field.path) != value
+    return field.path[-4:-1] == _POD_ANNOTATIONS and _SHA256.fullmatch(str(value)) is not None
 
 
 def changed_paths(item: RenderedObject, values: dict[Path, Any]) -> set[Path]:

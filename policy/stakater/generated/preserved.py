@@ -27,6 +27,11 @@ def _fixed_keys(item: RenderedObject) -> list[Path]:
     return [("data", key) for key in decoded(item.manifest)["data"] if ("data", key) not in generated]
 
 
+def with_fixed_keys(objects: Objects) -> Objects:
+    """The Secrets that have a key that is not generated."""
+    return tuple(filter(_fixed_keys, objects))
+
+
 def altered_secrets(objects: Objects) -> Objects:
     """The Secrets, with another value in each key that is not generated. There are none if all keys are generated."""
     if not any(map(_fixed_keys, objects)):

@@ -2,6 +2,7 @@
 
 from base64 import b64encode
 from dataclasses import replace
+from functools import reduce
 from random import Random
 from typing import Any
 
@@ -209,8 +210,11 @@ def stored_password(**flags: bool) -> Objects:
     return (RenderedObject(secret(a="kept"), fields=(field,)), RenderedObject(pod(PORT="1")))
 
 
-def after_lookup(first: list[Manifest], installed: list[Manifest], stored: Objects) -> Objects | None:
-    return as_stored(objects(*first), objects(*installed), stored, {key_of(secret(), "shop")}, "shop")
+def after_lookup(
+    first: list[Manifest], installed: list[Manifest], stored: Objects, live: Manifest | None = None
+) -> Objects | None:
+    found = {key_of(secret(), "shop"): live or stored[0].manifest}
+    return as_stored(objects(*first), objects(*installed), stored, found, "shop")
 
 
 def test_two_renderings_suffice_if_lookup_has_kept_every_generated_value():
@@ -232,3 +236,54 @@ def test_two_renderings_suffice_if_lookup_has_kept_every_generated_value():
 )
 def test_any_other_difference_needs_more_renderings(first, installed, flags):
     assert after_lookup(first, installed, stored_password(**flags)) is None
+
+
+def with_fields(rendered: Manifest, *fields: GeneratedField) -> RenderedObject:
+    return RenderedObject(rendered, fields=fields)
+
+
+PASSWORD, TOKEN = GeneratedField(("data", "a"), volatile=False), GeneratedField(("data", "b"))
+
+
+def test_two_renderings_suffice_for_new_labels_of_the_object_that_lookup_finds():
+    labelled = {"metadata": secret()["metadata"] | {"labels": {"version": "2"}}}
+    result = after_lookup([secret(a="kept") | labelled], [secret(a="fresh") | labelled], stored_password())
+    assert result == (with_fields(secret(a="kept") | labelled, PASSWORD),)
+
+
+def test_two_renderings_suffice_if_a_volatile_value_is_generated_again():
+    stored = (with_fields(secret(a="kept", b="old"), PASSWORD, TOKEN),)
+    result = after_lookup([secret(a="kept", b="new")], [secret(a="fresh", b="other")], stored)
+    assert result == (with_fields(secret(a="kept", b="new"), PASSWORD, TOKEN),)
+
+
+@pytest.mark.parametrize(
+    ("password", "token", "live"),
+    [
+        pytest.param(PASSWORD, "{}@db", None, id="the text has new fixed words"),
+        pytest.param(PASSWORD, "{}", secret(a="kept", b="new"), id="lookup has found the value after a refused edit"),
+        pytest.param(PASSWORD._replace(volatile=True), "{}", None, id="lookup has started to keep another value"),
+    ],
+)
+def test_a_volatile_field_that_may_have_changed_its_nature_needs_more_renderings(password, token, live):
+    stored = (with_fields(secret(a="kept", b="old"), password, TOKEN),)
+    first, installed = secret(a="kept", b=token.format("new")), secret(a="fresh", b=token.format("other"))
+    assert after_lookup([first], [installed], stored, live) is None
+
+
+@pytest.mark.parametrize(
+    ("path", "length", "suffice"),
+    [
+        (("spec", "template", "metadata", "annotations", "checksum"), 64, True),
+        (("spec", "template", "metadata", "annotations", "token"), 32, False),
+        (("spec", "token"), 64, False),
+    ],
+)
+def test_only_a_checksum_for_pods_may_change_although_it_is_not_volatile(path, length, suffice):
+    def workload(digit: str) -> Manifest:
+        return manifest("Deployment", **reduce(lambda value, step: {step: value}, reversed(path), digit * length))
+
+    checksum = GeneratedField(path, volatile=False)
+    stored = (stored_password()[0], with_fields(workload("1"), checksum))
+    result = after_lookup([secret(a="kept"), workload("2")], [secret(a="fresh"), workload("3")], stored)
+    assert result == ((stored[0], with_fields(workload("2"), checksum)) if suffice else None)

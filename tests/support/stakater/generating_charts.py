@@ -35,8 +35,8 @@ Publish = Callable[..., Database]
 def publish(stage: TemplateStage, helm: Start, serve: Serve) -> Publish:
     """Publishes two versions of a chart, and creates its Template. `shown` are expressions that the ConfigMap prints."""
 
-    def publish(kind: str, secret: str = SECRET, other: str = "", **shown: str) -> Database:
-        settings = SETTINGS + "".join(f"  {key}: {{{{ {expression} | quote }}}}\n" for key, expression in shown.items())
+    def publish(kind: str, secret: str = SECRET, other: str = "", settings: str = SETTINGS, **shown: str) -> Database:
+        settings += "".join(f"  {key}: {{{{ {expression} | quote }}}}\n" for key, expression in shown.items())
         templates = {"secret.yaml": secret, "settings.yaml": settings, "other.yaml": other}
         repository = Repository()
         for version in ("1.0.0", "1.1.0"):

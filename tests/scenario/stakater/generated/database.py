@@ -7,7 +7,7 @@ from manager.stakater.generated.store import DATA_KEY, RENDERING_OF
 from policy.stakater.generated.stored import decode
 from tests.support.api import Manifest, eventually, ref
 from tests.support.crds import conditions_of
-from tests.support.templates import TemplateStage, labelled
+from tests.support.templates import LEGACY, V1, TemplateStage, labelled
 
 GOTEMPLATE = """
 {{- $password := randAlphaNum 24 }}
@@ -27,7 +27,7 @@ data: {port: "{{ .PORT }}", checksum: "{{ sha256sum $password }}"}
 
 
 class Database:
-    """`kind` is v1, cluster or v2. With the URL of a `repository`, the Template has the chart `db` from there."""
+    """`kind` is v1, legacy, cluster or v2. With the URL of a `repository`, the Template has the chart `db` from there."""
 
     def __init__(self, stage: TemplateStage, kind: str, text: str = GOTEMPLATE, repository: str = "", **sync: Any) -> None:
         self.stage = stage
@@ -41,7 +41,7 @@ class Database:
         if kind == "v2":
             self.template = stage.v2_template("db", self.space, parameters=parameters, sync=self._sync, **source)
         else:
-            self.template = stage.template("db", parameters=parameters, **source)
+            self.template = stage.template("db", group=LEGACY if kind == "legacy" else V1, parameters=parameters, **source)
 
     def _source(self, text: str, repository: str = "") -> Manifest:
         if not repository:
@@ -60,7 +60,7 @@ class Database:
         sync = self._sync["mode"] != "off"
         if self.kind == "v2":
             self.instance = self.stage.v2_instance("db", self.template, self.space)
-        elif self.kind == "v1":
+        elif self.kind in ("v1", "legacy"):
             self.instance = self.stage.instance("db", self.template, self.space, sync=sync)
         else:
             self.instance = self.stage.cluster_instance("db", self.template, labelled(team=self.stage.mark), sync=sync)
