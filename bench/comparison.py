@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import partial
 from time import perf_counter
 
-from bench import cluster_day, fanout, peer, replicator, restarts, scale, second_day
+from bench import charts, cluster_day, fanout, peer, replicator, restarts, scale, second_day
 from bench.large_cluster import LargeCluster
 from bench.report import Samples, number, rotated, table
 from bench.run import Note, prepared
@@ -23,6 +23,7 @@ PARTS = {
     "day2": "wide, then a spec edit, a resync with and without a cordon, and the deletion",
     "secret": "a rotated Secret",
     "restart": "a rotated Secret with policy.restart, and a Deployment in each of half as many namespaces as --size",
+    "charts": "the runs of Helm for each instance after an edit of a Template",
     "small": "the fan-out of half as many small parents as --size",
     "events": "CPU for an event at two sizes of the wide parent, also during a rollout",
     "small-events": "the same for small parents",
@@ -96,6 +97,7 @@ def _parts(
     restarting = each(partial(restarts.measure, half), [version for version in versions if version.has_restarts])
     further = [
         ("restart", [*restarting, column(BARE, partial(restarts.measure_bare, half))]),
+        ("charts", each(charts.measure)),
         ("small", fan_outs(small)),
         ("events", each(partial(scale.growth, wide))),
         ("small-events", each(partial(scale.growth, small))),
