@@ -283,8 +283,9 @@ async def _compare_clocks(clock: ServerTime, period: float = 60.0) -> None:
 
 def _tune_garbage_collector() -> None:
     """Exclude the objects created at startup from garbage collection, and collect less often."""
-    gc.unfreeze()  # the replica from before a restore can be collected now
-    gc.collect()
+    if gc.get_freeze_count():  # the replica from before a restore; at the first start, a collection would free very little
+        gc.unfreeze()
+        gc.collect()
     gc.freeze()
     gc.set_threshold(20_000, 20, 50)
 
