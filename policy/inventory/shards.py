@@ -2,10 +2,10 @@
 
 from base64 import b64decode, b64encode
 from binascii import Error as Base64Error
-from collections.abc import Iterable
-from dataclasses import field
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import field, fields
 from hashlib import sha256
-from itertools import chain
+from itertools import chain, repeat
 from operator import attrgetter
 from sys import intern
 from typing import Any
@@ -14,7 +14,7 @@ from zlib import error as ZlibError  # noqa: N812 - the usual name style for an 
 
 import orjson
 
-from apis.intent import Pace
+from apis.intent import Pace, Policy
 from apis.meta import Key, Manifest, Ref
 from apis.record import Record
 from apis.seen import parse_seen
@@ -68,6 +68,13 @@ _SPARSE = {
 }
 """The texts that only some records have, by their keys in a shard."""
 
+_DENSE = {"groups": "group_id", "items": "item", "bases": "basis"}
+"""The texts that either most records have or none, by their keys in a shard."""
+
+_FLAGS = {"cluster_scoped": 1, "created": 2, "pending": 4, "ok": 8}
+_FLAGS |= {"generated": 256, "original": 512, "templated": 1024, "selected": 2048, "delayed": 4096}
+"""The bits of `_flags` that are fields of a record. The others belong to its policy."""
+
 
 def _sparse(texts: Iterable[str]) -> list[tuple[int, str]]:
     return [(at, text) for at, text in enumerate(texts) if text]
@@ -84,16 +91,12 @@ def encode(name: str, number: int, records: Records) -> Shard:
         columns[TABLED - 1] = [message and cut(message, limit) for message in columns[TABLED - 1]]
         table = {text: at for at, text in enumerate(dict.fromkeys(chain.from_iterable(zip(*columns[:TABLED], strict=True))))}
         columns[:TABLED] = [*(list(map(table.__getitem__, column)) for column in columns[:TABLED]), list(map(_flags, ordered))]
-    group_ids = [record.group_id for record in ordered]
-    bases = [record.basis for record in ordered]
-    items = [record.item for record in ordered]
+    dense = {key: list(map(attrgetter(field), ordered)) for key, field in _DENSE.items()}
     rare = {  # earlier releases ignore them
         "changes": [(at, encode_change(record.change)) for at, record in enumerate(ordered) if record.change],
         "ends": [(at, record.policy.until) for at, record in enumerate(ordered) if record.policy.until],
         **{key: _sparse(map(attrgetter(field), ordered)) for key, field in _SPARSE.items()},
-        "groups": group_ids if any(group_ids) else [],
-        "items": items if any(items) else [],
-        "bases": bases if any(bases) else [],
+        **{key: texts for key, texts in dense.items() if any(texts)},
     }
     raw = orjson.dumps(
         {"format": FORMAT, "strings": list(table), "columns": columns} | {key: rare[key] for key in rare if rare[key]}
@@ -114,26 +117,14 @@ def decode(shard: Shard) -> dict[Key, Record]:
         body = orjson.loads(raw)
         if body["format"] != FORMAT:
             raise unreadable(f"TargetRecord {shard.name} has format {body['format']!r}, which another version of Copyhold wrote")
-        strings = body["strings"]
-        rows = list(zip(*body["columns"], strict=True))
-        optional = [body.get(name) or [""] * len(rows) for name in ("groups", "bases", "items")]
-        rare: list[Manifest] = [{} for _ in rows]
-        for at, change in body.get("changes", ()):
-            rare[at]["change"] = decode_change(change)
-        for key, field in _SPARSE.items():
-            for at, text in body.get(key, ()):
-                rare[at][field] = intern(text)
-        records = [_record(strings, *values) for values in zip(rows, rare, *optional, strict=True)]
+        records = _records(body) if body["columns"] else []
         for at, until in body.get("ends", ()):
             records[at] = with_until(records[at], until)
     except (KeyError, TypeError, ValueError, IndexError, AttributeError) as error:
         raise unreadable(f"TargetRecord {shard.name} has rows that cannot be read ({type(error).__name__})") from error
     if len(records) != shard.count:
         raise unreadable(f"TargetRecord {shard.name} is damaged: it should have {shard.count} targets, but has {len(records)}")
-    return {record.key: record for record in records}
-
-
-Row = tuple[Any, ...]
+    return {record.ref.key: record for record in records}
 
 
 def _flags(record: Record) -> int:
@@ -155,40 +146,38 @@ def _flags(record: Record) -> int:
     )
 
 
-def _record(strings: list[str], row: Row, rare: Manifest, group_id: str, basis: str, item: str) -> Record:
-    group, version, kind, namespace, resource, unit, tenant, account, reason, creation, deletion, message = map(
-        strings.__getitem__, row[:TABLED]
-    )
-    flags, name, uid, payload, fields, seen, last_apply, gone = row[TABLED:]
-    return Record(
-        ref=Ref(group, version, kind, namespace, intern(name)),
-        resource=resource,
-        cluster_scoped=bool(flags & 1),
-        unit=unit,
-        tenant=tenant,
-        policy=shared_policy(creation, bool(flags & 16), bool(flags & 32), deletion, bool(flags & 64), bool(flags & 128)),
-        account=account,
-        uid=uid,
-        created=bool(flags & 2),
-        pending=bool(flags & 4),
-        payload=payload,
-        fields=fields,
-        seen=seen and parse_seen(seen),
-        last_apply=intern(last_apply),
-        ok=bool(flags & 8),
-        reason=parse_reason(reason),
-        message=message,
-        gone=gone,
-        group_id=intern(group_id),
-        basis=intern(basis),
-        item=item,
-        generated=bool(flags & 256),
-        original=bool(flags & 512),
-        templated=bool(flags & 1024),
-        selected=bool(flags & 2048),
-        delayed=bool(flags & 4096),
-        **rare,
-    )
+def _policy(creation: str, deletion: str, flags: int) -> Policy:
+    return shared_policy(creation, bool(flags & 16), bool(flags & 32), deletion, bool(flags & 64), bool(flags & 128))
+
+
+def _records(body: Manifest) -> list[Record]:
+    """Build the records column by column, which is faster than row by row."""
+    stored, strings = body["columns"], body["strings"]
+    flags = stored[TABLED]
+    tabled = [list(map(strings.__getitem__, indexes)) for indexes in stored[:TABLED]]
+    column: dict[str, list[Any]] = dict(zip(_COLUMNS, [*tabled, *stored[TABLED + 1 :]], strict=True))
+    column |= {name: body[key] for key, name in _DENSE.items() if body.get(key)}
+    if any(len(values) != len(flags) for values in column.values()):
+        raise ValueError("the columns differ in length")
+
+    for name in column.keys() & {"ref.name", "last_apply", "group_id", "basis"}:
+        column[name] = list(map(intern, column[name]))
+    column["ref"] = list(map(Ref, *(column[f"ref.{each.name}"] for each in fields(Ref))))
+    column["policy"] = list(map(_policy, column["policy.creation"], column["policy.deletion"], flags))
+    column["seen"] = [seen and parse_seen(seen) for seen in column["seen"]]
+    column["reason"] = list(map(parse_reason, column["reason"]))
+    column |= {name: [value & bit != 0 for value in flags] for name, bit in _FLAGS.items()}
+    if changes := body.get("changes"):
+        column["change"] = _filled(changes, decode_change, [None] * len(flags))
+    column |= {name: _filled(body[key], intern, [""] * len(flags)) for key, name in _SPARSE.items() if key in body}
+    return list(map(Record, *(column.get(each.name, repeat(each.default)) for each in fields(Record))))
+
+
+def _filled(sparse: Iterable[tuple[int, Any]], parse: Callable[[Any], Any], defaults: Sequence[Any]) -> list[Any]:
+    values = list(defaults)
+    for at, value in sparse:
+        values[at] = parse(value)
+    return values
 
 
 def _digest(raw: bytes) -> str:

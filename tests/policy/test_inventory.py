@@ -1,7 +1,10 @@
 """The stored forms of the inventory lose nothing in a round trip or in a crash."""
 
+import zlib
+from base64 import b64decode, b64encode
 from collections.abc import Iterator
 from dataclasses import replace
+from hashlib import sha256
 
 import orjson
 import pytest
@@ -345,6 +348,17 @@ def test_a_damaged_shard_is_unresolved():
         with pytest.raises(Blocked, match="TargetRecord shard is damaged") as caught:
             decode(each)
         assert caught.value.reason is Reason.UNRESOLVED
+
+
+@pytest.mark.parametrize("column", [0, 12, 13, 19])
+def test_a_shard_with_a_short_column_is_unresolved(column):
+    shard = encode("shard", 1, many(3))
+    body = orjson.loads(zlib.decompress(b64decode(shard.data)))
+    body["columns"][column].pop()
+    raw = orjson.dumps(body)
+    short = replace(shard, count=2, digest=sha256(raw).hexdigest()[:32], data=b64encode(zlib.compress(raw)).decode())
+    with pytest.raises(Blocked, match="TargetRecord shard has rows that cannot be read"):
+        decode(short)
 
 
 @pytest.mark.parametrize(
