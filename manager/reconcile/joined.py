@@ -31,8 +31,9 @@ def find_joined(ctx: ReconcileContext, state: ParentState) -> frozenset[str]:
 
 
 async def apply_joined(ctx: ReconcileContext, state: ParentState, units: frozenset[str]) -> None:
-    """Record and apply these units. It prunes nothing and changes no condition, so a full reconcile must follow.
+    """Record and apply these units. It changes no condition, so a full reconcile must follow.
 
+    It prunes nothing, apart from the early revocation that runs beside any slow reconcile.
     Raises the problems of saving the inventory.
     """
 
