@@ -11,7 +11,7 @@ from manager.common.logs import logger
 from manager.common.pacing import paced
 from manager.kube.interfaces import Actor, Cluster, Resource
 from manager.reconcile.planning.index import TargetIndex
-from manager.reconcile.storage.inventory import sweep as sweep_shards
+from manager.reconcile.storage.leftovers import sweep as sweep_shards
 from policy.account import account_of
 from policy.plan.ownership.restore import was_restored
 from policy.ssa.origin import left_origin, origins

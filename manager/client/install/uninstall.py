@@ -33,7 +33,8 @@ from manager.kube.finalizers import set_finalizers
 from manager.kube.interfaces import Resource
 from manager.kube.resources import DEPLOYMENTS, LEASES, RBAC_RESOURCES
 from manager.reconcile.planning.live import resource_of
-from manager.reconcile.storage.inventory import API_VERSION, KIND, RECORD_OF, Inventory, drop_shard, is_of_library
+from manager.reconcile.storage.inventory import API_VERSION, KIND, RECORD_OF, Inventory, drop_shard
+from manager.reconcile.storage.leftovers import is_of_library
 from manager.reconcile.storage.recover import recover
 from manager.stakater.cleanup import unhold
 from manager.stakater.handover import hand_over

@@ -14,7 +14,8 @@ from apis.reasons import Reason
 from apis.record import PendingChange, Record
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
-from manager.reconcile.storage.inventory import Inventory, merge_patch, sweep
+from manager.reconcile.storage.inventory import Inventory, merge_patch
+from manager.reconcile.storage.leftovers import sweep
 from policy.plan.save_order import AT_ONCE
 from policy.record_index import RecordIndex
 from tests.realserver.access import Access
