@@ -163,12 +163,15 @@ def _more(count: int) -> str:
 
 
 def _target_lines(found: Explanation) -> Iterator[str]:
+    from manager.client.inspect.explain import cordon_note
+
     assert found.parent is not None  # noqa: S101 - only called for a parent
     for condition in found.parent.status.get("conditions") or ():
         if condition["type"] == "Ready":
             yield _row("ready", f"{condition['status']}, {condition['reason']}: {condition['message']}")
         elif condition["type"] == "Drifted":
-            yield _row("cordoned", f"the states are from before the cordon; {condition['message']}")
+            yield _row("drift", condition["message"])
+            yield _row("note", cordon_note(found.parent))
     some = f"{len(found.targets)}" if found.targets else "0 so far: `copyhold plan` shows what it would create"
     yield _row("targets", some)
     for record in found.targets:

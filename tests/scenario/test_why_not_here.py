@@ -74,7 +74,9 @@ def test_a_misspelled_label_and_then_a_cordon_are_named(stage, platform):
     assert "needs attention" not in output
     assert "held back: it is cordoned" in platform(f"explain secret/registry -n {shop}")
     assert "the state is from before the cordon" in platform(f"explain secret/registry -n {served}")
-    assert "cordoned the states are from before the cordon; " in platform(f"explain gtr/{parent['metadata']['name']}")
+    output = platform(f"explain gtr/{parent['metadata']['name']}")
+    assert " drift " in output
+    assert "the state is from before the cordon" in output
 
     stage.edit(parent, cordoned=False)
     eventually(lambda: entry(platform, parent, shop) == SERVED)

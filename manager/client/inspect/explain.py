@@ -134,7 +134,8 @@ async def explain(planner: Planner, word: str, namespace: str = "", field: str =
     )
 
 
-def _cordon_note(parent: Parent) -> str:
+def cordon_note(parent: Parent) -> str:
+    """The warning that the recorded states of a cordoned parent are outdated."""
     command = f"copyhold status {parent.argument}"
     return f"the parent is cordoned, so it repairs nothing, and the state is from before the cordon: `{command}` shows the drift"
 
@@ -194,7 +195,7 @@ class _Explainer:
             if parent.uid in held or record is not None:
                 claim = await self._claim(parent, held.get(parent.uid), record)
                 is_outdated = record is not None and parent.cordoned and not parent.deleting
-                found.append(replace(claim, notes=(_cordon_note(parent), *claim.notes)) if is_outdated else claim)
+                found.append(replace(claim, notes=(cordon_note(parent), *claim.notes)) if is_outdated else claim)
         if live is not None:
             found += [
                 _unlisted_claim(live, held[uid], is_partial=self.is_partial)
