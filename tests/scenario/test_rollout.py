@@ -115,6 +115,29 @@ def test_the_annotation_in_the_message_resumes_a_halt(stage):
     assert shows(stage, fleet.parent, "Succeeded")["rollout"]["summary"] == "3/3"
 
 
+@pytest.mark.e2e(but="source")
+@pytest.mark.parametrize("edited", ["source", "spec"])
+def test_a_namespace_that_joins_with_a_change_while_no_controller_runs_waits_only_for_the_changed_group(stage, edited):
+    """The status does not list the namespaces of the last rollout, so it looks like one that the change has added."""
+    source = stage.create(config_map("app", {"v": "1"}, stage.home))
+    fleet, manager = running(stage, 2, copy_of(source) if edited == "source" else version("1"), group(OTHER), canary=CANARY)
+    stage.ready(stage.edit(fleet.parent, rollout={"interval": "1h"}))
+    manager.stop()
+    fleet.spaces.append(stage.namespace("new", fleet.tenant))
+    if edited == "source":
+        stage.api.merge_patch(source, {"data": {"v": "2"}}).expect(200)
+    else:
+        fleet.change(version("2"), group(OTHER))
+    manager.start()
+    fleet.reaches(waitingFor="Interval")
+    manager.idle()
+    assert (fleet.values(), fleet.values("other")) == ("1 2 -", "1 1 1")
+
+    stage.edit(fleet.parent, rollout={"interval": "0s"})
+    stage.ready(fleet.parent)
+    assert fleet.values() == "2 2 2"
+
+
 def test_a_change_of_a_shared_source_is_rolled_out(stage, monkeypatch):
     source = config_map("app", {"v": "1"}, stage.home)
     stage.create(source)
