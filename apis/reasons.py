@@ -157,7 +157,7 @@ class Reason(StrEnum):
     NAMESPACES_LEFT_OUT = "NamespacesLeftOut"  # the scope selects reserved namespaces, which the parent does not serve
     ACCOUNT_EXPOSED = "AccountExposed"  # a cluster-scoped parent or template has a ServiceAccount that a team can use
     ROLE_DELETION_PENDING = "RoleDeletionPending"  # a deleted prune role stays for the targets of this parent
-    ITEMS_NOT_READY = "ItemsNotReady"  # only some items of `forEach` are not Ready, so dependent parents do not wait
+    ITEMS_NOT_READY = "ItemsNotReady"  # only some units or items are not Ready, so dependent parents do not wait
     STATUS_NOT_WRITTEN = "StatusNotWritten"  # the API server refused the status or the inventory
     TARGETS_LEFT_BEHIND = "TargetsLeftBehind"  # the ServiceAccount was deleted before it could prune the targets
 

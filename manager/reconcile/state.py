@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Mapping, Set
 from dataclasses import dataclass, field, replace
 from datetime import datetime
+from typing import Any
 
 from apis.intent import Identity
 from apis.kind import Parent
@@ -18,6 +19,7 @@ from manager.reconcile.rollouts.survey import Survey
 from manager.reconcile.storage.inventory import Inventory
 from manager.reconcile.storage.packed import packed
 from policy.health.rules import Health
+from policy.plan.dependencies import Tolerated, tolerated_failures
 from policy.plan.drift import Drift
 from policy.plan.messages.hints import ScopeHints
 from policy.plan.order import Plan
@@ -105,9 +107,11 @@ class ParentState:
     orphans: list[str] = field(default_factory=list)  # `status.orphans`
     request: RequestState = field(default_factory=RequestState)
     drift: Drift | None = None  # while the parent is cordoned
+    tolerated: Tolerated = frozenset()  # they do not count against the next edit
 
     def __post_init__(self) -> None:
         self.records = indexed(self.records)
+        self.note_tolerated(self.parent.status)
 
     @property
     def leaving(self) -> frozenset[Key]:
@@ -174,6 +178,11 @@ class ParentState:
     def note_answered(self) -> None:
         """The reconcile has done all that a request can ask for."""
         self.request.completed = self.request.running or self.request.completed
+
+    def note_tolerated(self, status: Mapping[str, Any]) -> None:
+        """This status describes the present records."""
+        if self.parent.traits.has_groups and self.parent.traits.in_controller:
+            self.tolerated = tolerated_failures(status, self.records, self.tolerated)
 
     def note_orphans(self, unmatched: Mapping[Key, str], groups: str) -> None:
         """The records were matched to the groups with Orphan, whose digest is `groups`."""

@@ -1,21 +1,58 @@
 """Checks `spec.dependsOn`, the parents that must be Ready before this one is applied."""
 
-from collections.abc import Mapping, Sequence, Set
+from collections.abc import Collection, Mapping, Sequence, Set
+from typing import Any
 
 from apis.advice import advised
 from apis.kind import Parent
+from apis.meta import Key
 from apis.parts import is_part, is_shared_with_spec, split_part
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
+from apis.record import SHARED, Record
 from policy.record_index import RecordIndex
+
+Tolerated = frozenset[Key | str]
+"""Failed targets, and units that cannot be rendered, for which the dependent parents did not wait."""
+
+_NO_TENANT = frozenset({SHARED, ""})
+"""The unit of shared targets, and that of scope None."""
 
 
 def satisfies_dependents(parent: Parent) -> bool:
-    """Whether a parent is Ready in its current generation, apart from some of its items."""
-    if parent.deleting or parent.status.get("observedGeneration") != parent.generation:
-        return False
-    true = {condition["type"] for condition in parent.status.get("conditions") or () if condition["status"] == "True"}
+    """Whether a parent is Ready in its current generation, apart from some of its units or items."""
+    is_current = not parent.deleting and parent.status.get("observedGeneration") == parent.generation
+    return is_current and is_satisfying(parent.status)
+
+
+def is_satisfying(status: Mapping[str, Any]) -> bool:
+    """Whether a status lets the dependent parents continue, for the generation that it describes."""
+    true = {condition.get("type") for condition in status.get("conditions") or () if condition.get("status") == "True"}
     return not true.isdisjoint(("Ready", Reason.ITEMS_NOT_READY))
+
+
+def tolerated_failures(status: Mapping[str, Any], records: RecordIndex, earlier: Tolerated = frozenset()) -> Tolerated:
+    """The failures of the last status that has satisfied the dependents. An edit is not the cause of these."""
+    if not is_satisfying(status):
+        return earlier
+    unrendered = (entry.get("units") or () for entry in status.get("renderFailures") or () if "failedItems" not in entry)
+    return frozenset[Key | str](records.failed).union(*unrendered)
+
+
+def works_elsewhere(records: RecordIndex, unrendered: Set[str], tolerated: Tolerated, *, has_worked: bool) -> bool:
+    """Whether a parent works in one unit, and fails only in others. `unrendered` has the units and parts with a render problem.
+
+    Until the spec `has_worked`, only the `tolerated` failures and those of single items may remain.
+    """
+    failed = records.failed.values()
+    if any(not _is_of_items(record) and (record.cluster_scoped or record.unit in _NO_TENANT) for record in failed):
+        return False
+    failing = {record.unit for record in failed}.union(split_part(part)[0] for part in unrendered)
+    if not _NO_TENANT.isdisjoint(unrendered) or all(unit in failing or unit in _NO_TENANT for unit in records.units):
+        return False
+    new = [record for record in failed if record.key not in tolerated]
+    newly_unrendered = {part for part in unrendered if part not in tolerated}
+    return has_worked or not (new or newly_unrendered) or _are_single_items(records, new, newly_unrendered, has_worked=False)
 
 
 def only_items_fail(records: RecordIndex, unrendered: Set[str], *, has_worked: bool) -> bool:
@@ -23,15 +60,22 @@ def only_items_fail(records: RecordIndex, unrendered: Set[str], *, has_worked: b
 
     Until the spec `has_worked`, its targets get time to become healthy, and one item must prove it.
     """
-    failed = records.failed.values()
-    if not all(map(is_part, unrendered)) or any(not record.item or is_shared_with_spec(record.item) for record in failed):
+    return _are_single_items(records, records.failed.values(), unrendered, has_worked=has_worked)
+
+
+def _are_single_items(records: RecordIndex, failed: Collection[Record], unrendered: Set[str], *, has_worked: bool) -> bool:
+    if not all(map(is_part, unrendered)) or not all(map(_is_of_items, failed)):
         return False
     if not has_worked and any(record.reason == Reason.PROGRESSING for record in failed):
         return False
-    failing = {record.part for record in failed}.union(unrendered)
+    failing = {record.part for record in records.failed.values()}.union(unrendered)
     units = {split_part(part)[0] for part in failing}
     another_works = any(part not in failing for part in records.parts if is_part(part))
     return bool(failing) and (another_works or (has_worked and len(units) == 1))
+
+
+def _is_of_items(record: Record) -> bool:
+    return bool(record.item) and not is_shared_with_spec(record.item)
 
 
 def check_dependencies(

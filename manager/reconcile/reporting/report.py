@@ -64,11 +64,14 @@ async def save_status(
         orphan_groups=last.orphan_groups,
         orphans=tuple(state.orphans),
         answered=state.request.completed,
+        tolerated=state.tolerated,
         rollout=progress_of(state),
         rollout_hints=state.rollout.survey.fleet.hints if state.rollout else (),
     )
     status = hooks.report(facts)
     status |= failures_field(facts, status)
+    if not working:  # a target that is still being applied has not failed
+        state.note_tolerated(status)
     await state.save(status, keep_generation=True)
     announce_ready(ctx, state, status)
     if is_waiting(facts) and status["conditions"][0]["status"] == "Unknown":

@@ -18,7 +18,7 @@ from policy.agenda.requests import HANDLED, handled_token, takes_requests
 from policy.health.rules import is_awaited
 from policy.kube.conditions import condition as told_so
 from policy.kube.conditions import cut, ready_of
-from policy.plan.dependencies import only_items_fail, satisfies_dependents
+from policy.plan.dependencies import Tolerated, is_satisfying, only_items_fail, satisfies_dependents, works_elsewhere
 from policy.plan.drift import Drift
 from policy.plan.messages.failures import (
     ItemFailure,
@@ -80,6 +80,7 @@ class StatusInput:
     orphan_groups: str = ""
     orphans: tuple[str, ...] = ()
     answered: str = ""  # the token of the last request whose reconcile is complete
+    tolerated: Tolerated = frozenset()
 
     def rollout_in(self, phase: Phase) -> Progress | None:
         """The rollout, if it is in this phase."""
@@ -108,7 +109,7 @@ def report(status_input: StatusInput) -> Manifest:
     if status_input.pruned:
         status["pruned"] = list(map(_pruned_count, status_input.pruned))
 
-    applied = status["conditions"][0]["status"] == "True" or _is_applied(status_input.parent)
+    applied = is_satisfying(status) or _is_applied(status_input.parent)
     earlier = before.get("appliedSpec", "") if status_input.cordoned else ""
     status["appliedSpec"] = _spec_digest(status_input.parent) if applied else earlier  # even if empty: see policy.upgrade
     if status_input.parent.traits.has_groups and status_input.parent.traits.in_controller:
@@ -225,20 +226,29 @@ def _warnings(status_input: StatusInput) -> tuple[dict[Reason, str], list[str]]:
         repeated.append(closed)
     if Reason.REVOCATION_PENDING in warnings and not status_input.parent.traits.in_controller:  # it has no other condition
         repeated.insert(0, warnings[Reason.REVOCATION_PENDING])
-    if _is_ready_but_for_items(status_input):
-        warnings[Reason.ITEMS_NOT_READY] = "only some items are not Ready, so dependent parents do not wait"
+    if exceptions := _ready_but_for(status_input):
+        warnings[Reason.ITEMS_NOT_READY] = f"only some {exceptions} are not Ready, so dependent parents do not wait"
     return warnings, repeated
 
 
-def _is_ready_but_for_items(status_input: StatusInput) -> bool:
+def _ready_but_for(status_input: StatusInput) -> str:
+    """The word for the items or units that alone keep the parent from being Ready, or "" if there are none.
+
+    A tenant can cause work at any time, so unfinished work does not stop the dependents. It proves nothing, so it starts none.
+    """
     parent = status_input.parent
     is_stopped = status_input.hold is not None or status_input.cordoned or parent.deleting
     is_rolling_out = status_input.rollout is not None and status_input.rollout.phase is not Phase.COMPLETE
-    if is_stopped or is_rolling_out or status_input.working:
-        return False
+    if is_stopped or is_rolling_out or (status_input.working and not satisfies_dependents(parent)):
+        return ""
+    records = indexed(status_input.records)
     unrendered = {problem.part for problem in status_input.problems}
     has_worked = _is_applied(parent) or satisfies_dependents(parent)
-    return only_items_fail(indexed(status_input.records), unrendered, has_worked=has_worked)
+    if only_items_fail(records, unrendered, has_worked=has_worked):
+        return "items"
+    is_unready = parent.traits.has_groups and bool(status_input.working or records.failed or unrendered)
+    is_confined = is_unready and works_elsewhere(records, unrendered, status_input.tolerated, has_worked=has_worked)
+    return f"{status_input.noun}s" if is_confined else ""
 
 
 def condition(
@@ -380,7 +390,7 @@ def _cordoned_ready(status_input: StatusInput) -> tuple[str, Reason, str]:
 
 
 def _is_applied(parent: Parent) -> bool:
-    """Whether the parent has been Ready with its present spec."""
+    """Whether the parent has been Ready with its present spec, apart from some units or items."""
     digest = _spec_digest(parent)
     return applied_spec(parent, digest) == digest
 

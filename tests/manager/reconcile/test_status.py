@@ -15,6 +15,7 @@ from manager.reconcile.planning.plan_context import UnitProblem
 from manager.reconcile.reporting.status import StatusInput, report
 from policy.kube.conditions import LONGEST
 from policy.removal.budget import Pruned
+from policy.rollout.progress import Phase, Progress
 from tests.support.build import parent, record, want
 
 EARLIER, NOW = "2026-01-01T00:00:00Z", "2026-01-02T00:00:00Z"
@@ -404,3 +405,27 @@ def test_dependents_go_on_if_only_some_items_fail(others: list[Record], facts: d
     found = told(standing(*others, **{"problems": [ODD]} | facts))
     assert ("ItemsNotReady" in found) is goes_on
     assert found["Ready"][0] != "True"
+
+
+TAKEN = record(want(namespace="b", unit="b"), ok=False, reason=Reason.FOREIGN)
+WAS_BLOCKED = report(standing(well(), before=WAS_READY, hold=REFUSED))
+AFTER_EDIT = report(standing(well(), TAKEN, tolerated=frozenset({TAKEN.key})))
+
+
+@pytest.mark.parametrize(
+    ("others", "facts", "goes_on"),
+    [
+        pytest.param([TAKEN], {}, False, id="a new spec"),
+        pytest.param([TAKEN], {"before": WAS_READY}, True, id="the spec has worked"),
+        pytest.param([], {"before": WAS_READY}, False, id="Ready needs no further condition"),
+        pytest.param([], {"before": WAS_READY, "working": True}, True, id="work stops no dependent"),
+        pytest.param([], {"before": WAS_BLOCKED, "working": True}, False, id="work starts no dependent"),
+        pytest.param([], {"before": WAS_READY, "working": True, "generation": 3}, False, id="work on an edit"),
+        pytest.param([TAKEN], {"before": report(standing(before=AFTER_EDIT, hold=REFUSED))}, True, id="after a wait"),
+        pytest.param([TAKEN], {"before": WAS_READY, "rollout": Progress(phase=Phase.PROGRESSING)}, False, id="rollout"),
+        pytest.param([TAKEN], {"before": WAS_READY, "rollout": Progress(phase=Phase.HALTED)}, False, id="halt"),
+        pytest.param([TAKEN], {"before": WAS_READY, "cordoned": True}, False, id="cordoned"),
+    ],
+)
+def test_dependents_go_on_if_only_some_units_fail(others: list[Record], facts: dict[str, Any], *, goes_on: bool) -> None:
+    assert ("ItemsNotReady" in told(standing(well(), *others, **facts))) is goes_on

@@ -9,7 +9,10 @@ from hypothesis import strategies as st
 
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
-from policy.plan.dependencies import check_dependencies
+from apis.record import SHARED, Record
+from policy.plan.dependencies import check_dependencies, tolerated_failures, works_elsewhere
+from policy.record_index import RecordIndex
+from tests.support.build import record, want
 
 Graph = Mapping[str, Sequence[str]]
 
@@ -111,3 +114,53 @@ def test_cycle_is_found_exactly_when_a_parent_reaches_itself(graph: Graph) -> No
         assert any(other not in graph for other in graph["a"])
     else:
         assert "a" not in _reached("a", graph)
+
+
+def target(unit: str, name: str = "app", reason: Reason = Reason.SUCCEEDED, **known: object) -> Record:
+    """The record of a target in the namespace of its unit."""
+    return record(want(name, namespace=unit or "home", unit=unit), ok=reason is Reason.SUCCEEDED, reason=reason, **known)
+
+
+def index(*records: Record) -> RecordIndex:
+    """The inventory."""
+    return RecordIndex({each.key: each for each in records})
+
+
+WORKS, TAKEN = target("a"), target("b", reason=Reason.FOREIGN)
+ITEM, ODD = target("a", "x", item="Secret a/x"), target("c", "y", Reason.INVALID, item="Secret c/y")
+
+
+@pytest.mark.parametrize(
+    ("records", "unrendered", "after_success", "after_edit"),
+    [
+        pytest.param([WORKS, TAKEN], "", True, True, id="an earlier failure"),
+        pytest.param([WORKS], "b", True, True, id="an earlier render failure"),
+        pytest.param([WORKS, TAKEN, target("c", reason=Reason.FORBIDDEN)], "", True, False, id="a further unit fails"),
+        pytest.param([WORKS, TAKEN, target("b", "new", Reason.INVALID)], "", True, False, id="a further target fails"),
+        pytest.param([WORKS, target("c", reason=Reason.PROGRESSING)], "", True, False, id="not healthy yet"),
+        pytest.param([WORKS], "c", True, False, id="a further unit is not rendered"),
+        pytest.param([ITEM, TAKEN, ODD], "", True, True, id="an item fails too"),
+        pytest.param([WORKS, TAKEN, ODD], "", True, False, id="all items fail too"),
+        pytest.param([TAKEN, target("b", "other")], "", False, False, id="the only unit"),
+        pytest.param([WORKS, TAKEN], "a", False, False, id="all units"),
+        pytest.param([target(SHARED), TAKEN], "", False, False, id="only a shared target works"),
+        pytest.param([WORKS, target(SHARED, reason=Reason.FOREIGN)], "", False, False, id="a shared target"),
+        pytest.param([WORKS, target("b", reason=Reason.FOREIGN, cluster_scoped=True)], "", False, False, id="cluster-scoped"),
+        pytest.param([target(""), target("", "other", Reason.FOREIGN)], "", False, False, id="scope None"),
+    ],
+)
+def test_failures_of_some_units_count_only_against_a_spec_that_may_have_caused_them(
+    records: list[Record], unrendered: str, *, after_success: bool, after_edit: bool
+) -> None:
+    tolerated = frozenset({TAKEN.key, "b"})
+    assert works_elsewhere(index(*records), set(unrendered), tolerated, has_worked=True) is after_success
+    assert works_elsewhere(index(*records), set(unrendered), tolerated, has_worked=False) is after_edit
+
+
+@pytest.mark.parametrize(
+    ("true", "expected"), [("ItemsNotReady", {TAKEN.key, "c"}), ("Reconciling", {"earlier"})], ids=["continued", "waited"]
+)
+def test_only_failures_for_which_no_dependent_waited_are_tolerated(true: str, expected: set[object]) -> None:
+    failures = [{"units": ["c"]}, {"units": ["d"], "failedItems": ["Secret d/x"]}, {"message": "more"}]
+    status = {"conditions": [{"type": true, "status": "True"}], "renderFailures": failures}
+    assert tolerated_failures(status, index(WORKS, TAKEN), frozenset({"earlier"})) == expected
