@@ -272,8 +272,9 @@ class ResourceStatus(Status):
     orphans: tuple[str, ...] | None = None
     """Digests of the last 1000 objects that this resource has created and orphaned. It takes an unchanged one back."""
     stalled_at_upgrade: bool | None = None
-    """Whether the resource was not Ready at the upgrade from release 0.4.0 or earlier. Until its next edit, it then replaces no
-    binding whose `roleRef` has changed, and waits for the failed items of its dependencies."""
+    """Whether the resource was not Ready at the upgrade from release 0.4.0 or earlier, or waited for a dependency at the upgrade
+    to 0.7.0. Until it is Ready or edited, it replaces no binding whose `roleRef` has changed, and waits for every failure of its
+    dependencies."""
     heirs: tuple[str, ...] | None = None
     """The UIDs of the other resources that are expected to take over targets with the reason `HandoverPending`."""
     render_failures: tuple[RenderFailure, ...] | None = None

@@ -1,7 +1,7 @@
 """Ensures that an upgrade alone neither prunes the targets of a parent nor applies them to more namespaces.
 
-The status shows which release has reconciled the spec: 0.1.0 wrote no `summary`, 0.2.0 no `appliedSpec`, and 0.4.0 no
-`stalledAtUpgrade`.
+The status shows which release has reconciled the spec: 0.1.0 wrote no `summary`, 0.2.0 no `appliedSpec`, 0.4.0 no
+`stalledAtUpgrade`, and 0.6.0 no `failures`.
 """
 
 from collections.abc import Callable, Container, Mapping
@@ -56,13 +56,13 @@ def applied_spec(parent: Parent, current: str) -> str:
 
 
 def stalled_at_upgrade(parent: Parent) -> bool:
-    """Whether an earlier release could not apply this spec. Only an edit then ends a wait that this release does not have."""
+    """Whether an earlier release could not apply this spec. The parent then keeps its waits, until it is Ready or edited."""
     status = parent.status
     if not (parent.traits.has_groups and is_unedited(parent)):
         return False
-    conditions = status.get("conditions") or ()
-    was_ready = any((condition["type"], condition["status"]) == ("Ready", "True") for condition in conditions)
-    return bool(status.get("stalledAtUpgrade", not was_ready))
+    ready = ready_of(status)
+    waited_for_dependency = ready.get("reason") == Reason.DEPENDENCY_NOT_READY and "failures" not in status
+    return ready.get("status") != "True" and (waited_for_dependency or bool(status.get("stalledAtUpgrade", True)))
 
 
 def kept_departures(

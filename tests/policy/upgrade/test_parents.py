@@ -25,15 +25,31 @@ def test_the_decision_about_data_waits_until_the_tenants_are_known(left):
     assert (decided == claim) is not left
 
 
+def ready(status, reason):
+    return {"conditions": [{"type": "Ready", "status": status, "reason": reason}]}
+
+
+WAITING = ready("False", "DependencyNotReady") | {"stalledAtUpgrade": False}
+
+
 @pytest.mark.parametrize(
     ("status", "waits"),
-    [({}, True), ({"stalledAtUpgrade": True}, True), ({"stalledAtUpgrade": False}, False), ({"observedGeneration": 0}, False)],
+    [
+        pytest.param({}, True, id="0.4.0"),
+        pytest.param(WAITING, True, id="0.6.0"),
+        pytest.param(ready("False", "Failed") | {"stalledAtUpgrade": False}, False, id="0.6.0, with another failure"),
+        pytest.param({"stalledAtUpgrade": True}, True, id="after the upgrade"),
+        pytest.param(ready("True", "Succeeded") | {"stalledAtUpgrade": True}, False, id="Ready since the upgrade"),
+        pytest.param(WAITING | {"failures": [{"reason": "DependencyNotReady"}]}, False, id="the wait began later"),
+        pytest.param({"stalledAtUpgrade": False}, False, id="not stalled"),
+        pytest.param(WAITING | {"observedGeneration": 0}, False, id="edited"),
+    ],
 )
-def test_a_parent_that_waited_for_a_failed_item_at_the_upgrade_waits_until_its_next_edit(status, waits):
+def test_a_parent_that_waited_for_a_dependency_at_the_upgrade_waits_until_it_is_ready_or_edited(status, waits):
     def with_status(stored, **fields):
         return Parent(stored.kind, stored.object | {"status": {"observedGeneration": stored.generation} | fields})
 
     first = with_status(parent("first", uid=OTHER), conditions=[{"type": "ItemsNotReady", "status": "True"}])
     second = with_status(parent(spec={"dependsOn": [{"name": "first"}], "resources": [group(config_map("x"))]}), **status)
-    _, ready = Cache(parents={each.uid: each for each in (first, second)}).dependencies(second)
-    assert ready["first"] is not waits
+    _, satisfied = Cache(parents={each.uid: each for each in (first, second)}).dependencies(second)
+    assert satisfied["first"] is not waits

@@ -531,8 +531,9 @@ spec:
                 items:
                   type: string
               stalledAtUpgrade:
-                description: Whether the resource was not Ready at the upgrade from release 0.4.0 or earlier. Until its next
-                  edit, it then replaces no binding whose `roleRef` has changed, and waits for the failed items of its dependencies.
+                description: Whether the resource was not Ready at the upgrade from release 0.4.0 or earlier, or waited for
+                  a dependency at the upgrade to 0.7.0. Until it is Ready or edited, it replaces no binding whose `roleRef`
+                  has changed, and waits for every failure of its dependencies.
                 type: boolean
               heirs:
                 description: The UIDs of the other resources that are expected to take over targets with the reason `HandoverPending`.
