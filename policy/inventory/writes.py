@@ -155,6 +155,12 @@ def _index_status(stored: StoredInventory, count: int, failed: Records, room: in
 
 
 def _failed_items(records: Records, room: int) -> list[Manifest]:
-    ranked = ((record.reason == Reason.PROGRESSING, key) for key, record in records.items() if ready_status(record) == "False")
+    listed = (record for record in records.values() if ready_status(record) == "False" and not _is_unsent(record))
+    ranked = ((record.reason == Reason.PROGRESSING, record.key) for record in listed)
     items = status_items(records[key] for _, key in nsmallest(FAILED, ranked))
     return [item for item, size in zip(items, accumulate(map(stored_size, items)), strict=True) if size <= room]
+
+
+def _is_unsent(record: Record) -> bool:
+    """Whether a target only waits for its first apply. Such items would triple the size of each status of a fan-out."""
+    return record.pending and record.reason == Reason.PROGRESSING

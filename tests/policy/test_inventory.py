@@ -203,6 +203,15 @@ def test_ten_thousand_targets_with_long_errors_fit_one_parent():
     assert max(len(shard.data) for shard in plan.puts) < 1_000_000
 
 
+def test_a_status_beside_shards_lists_no_target_that_only_waits_for_its_first_apply():
+    refused = record("z", "refused", ok=False, pending=True, reason=Reason.UNAVAILABLE)
+    unhealthy = record("z", "starting", ok=False, reason=Reason.PROGRESSING)
+    records = many(1_000, ok=False, pending=True, reason=Reason.PROGRESSING) | {refused.key: refused, unhealthy.key: unhealthy}
+    status = plan_write(UID, StoredInventory(), records).status
+    assert [item["name"] for item in status["processedItems"]] == ["refused", "starting"]
+    assert status["records"]["ready"] == 0
+
+
 def test_size_of_the_largest_inline_status_is_limited():
     records = many(INLINE, ok=False, reason=Reason.REFUSED, message="\x01" * 5_000)
     size = len(orjson.dumps(plan_write(UID, StoredInventory(), records).status))
