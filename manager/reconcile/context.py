@@ -17,7 +17,7 @@ from manager.reconcile.impersonation import Impersonation
 from manager.reconcile.planning.plan_context import Dependencies, PlanContext
 from manager.reconcile.planning.planner import Proposal
 from manager.reconcile.rendering.sources import Source
-from manager.reconcile.state import ParentState
+from manager.reconcile.state import WHOLE, ParentState
 from policy.settings import ControllerSettings
 
 
@@ -43,6 +43,15 @@ class Result:
         """Reconcile a unit again after this many seconds. The earliest request wins, and None requests nothing."""
         if seconds is not None:
             self.after[unit] = min(seconds, self.after.get(unit, seconds))
+
+    def requeue(self, unit: str) -> None:
+        """Reconcile a unit again as soon as a worker is free."""
+        self.after[unit] = 0.0
+
+    @property
+    def is_repeated(self) -> bool:
+        """Whether a full reconcile follows at once, which means that the work of this one is not complete."""
+        return self.after.get(WHOLE) == 0.0
 
     def merge(self, other: "Result") -> None:
         """Add the result of another step of the same reconcile."""

@@ -16,7 +16,13 @@ from manager.reconcile.loop import Loop
 from manager.reconcile.planning.plan_context import NO_UNIT, PlanRequest
 from manager.reconcile.planning.planner import check_parent, check_templates, propose_outside
 from manager.reconcile.pruning.finalize import finalize
-from manager.reconcile.pruning.outlook import look_ahead, prune_people, report_cordoned_access, revoke_ahead, revoking_if_slow
+from manager.reconcile.pruning.outlook import (
+    forecast_bindings,
+    prune_bindings_of_people,
+    report_cordoned_access,
+    revoke_ahead,
+    revoking_if_slow,
+)
 from manager.reconcile.pruning.prune import poll_removals, prune, record_choices, remaining_bindings
 from manager.reconcile.pruning.revocation import revoke
 from manager.reconcile.reporting.report import save_status
@@ -117,9 +123,10 @@ async def _run_steps(
     match report.stop:
         case None:
             await steps.revoke()
-            steps.result.requeue_after(WHOLE, 0.0 if report.repeat else None)
+            if report.repeat:
+                steps.result.requeue(WHOLE)
             if not is_overdue and ctx.scheduler.has_backlog(state.parent) and _has_only_grown(steps, pruned):
-                steps.result.requeue_after(NO_UNIT, 0.0)  # a new namespace first gets the targets of the other parents
+                steps.result.requeue(NO_UNIT)  # a new namespace first gets the targets of the other parents
                 return steps.result
             return await _report_completed(ctx, state, hooks, waves, steps.result)
         case Failed(error):
@@ -127,7 +134,7 @@ async def _run_steps(
         case ParentBlocked(cause):
             return await _report_blocked(ctx, state, hooks, cause, interruption)
         case _:
-            return await _give_way(ctx, state, hooks)
+            return await _report_interrupted(ctx, state, hooks)
 
 
 def _has_only_grown(steps: Steps, pruned: tuple[Pruned, ...]) -> bool:
@@ -148,12 +155,12 @@ def _may_never_prune(report: Report) -> bool:
 
 async def _report_completed(ctx: ReconcileContext, state: ParentState, hooks: Hooks, waves: Waves, result: Result) -> Result:
     if confirmed_records(state.parent, state.records):  # the annotation came together with the change
-        result.requeue_after(WHOLE, 0.0)
+        result.requeue(WHOLE)
     result.requeue_after(WHOLE, poll_delay(ctx, state))
     result.merge(poll_removals(ctx, state))
 
-    unfinished = bool(state.retries.unwanted) or result.after.get(WHOLE) == 0.0
-    if result.after.get(WHOLE) != 0.0:
+    unfinished = bool(state.retries.unwanted) or result.is_repeated
+    if not result.is_repeated:
         state.note_answered()
     result.merge(await waves.report(partial(save_status, ctx, state, hooks, working=unfinished)))
     state.note_covered()
@@ -162,7 +169,7 @@ async def _report_completed(ctx: ReconcileContext, state: ParentState, hooks: Ho
     return result
 
 
-async def _give_way(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> Result:
+async def _report_interrupted(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> Result:
     """End an interrupted reconcile. The status records that no spec is applied completely."""
     state.note_interrupted()
     state.put_all(interrupted_removals(state.parent, state.records))
@@ -170,7 +177,9 @@ async def _give_way(ctx: ReconcileContext, state: ParentState, hooks: Hooks) -> 
     if not any(map(is_deleted, versions)):
         await save_status(ctx, state, hooks, working=True)
     state.use_saved_parent()
-    return Result({WHOLE: 0.0})
+    result = Result()
+    result.requeue(WHOLE)
+    return result
 
 
 async def _impersonation_problem(ctx: ReconcileContext, state: ParentState) -> Problem | None:
@@ -213,7 +222,7 @@ async def _report_blocked(
     Targets in namespaces that have left the scope are still pruned. Neither a dependency nor a denied impersonation delays
     withdrawn access, which the controller may be able to revoke itself.
     """
-    outlook = await look_ahead(ctx, state, can_render=problem.reason in _STILL_REVOKES)
+    outlook = await forecast_bindings(ctx, state, can_render=problem.reason in _STILL_REVOKES)
     request = PlanRequest(ctx.clock.now(), recent=state.pruned)
     plan_ctx = ctx.scheduler.plan_context(state.parent)
     proposal = await propose_outside(plan_ctx, state.parent, state.records, request, outlook.removals)
@@ -223,11 +232,11 @@ async def _report_blocked(
     keys = frozenset(decision.key for decision in outside.decisions)
     save = partial(save_status, ctx, state, hooks, hold=problem, outside=keys)
     result = retry(state, WHOLE, [problem])
-    unfinished, requeues = await prune_people(ctx, state, outlook, inside, save, interruption.is_due)
+    unfinished, requeues = await prune_bindings_of_people(ctx, state, outlook, inside, save, interruption.is_due)
     result.merge(requeues)
     result.merge(await prune(ctx, state, outside, save, NO_APPLIES, stopped=interruption.is_due, planned=plan_ctx.tenancy))
     if interruption.is_due():
-        return await _give_way(ctx, state, hooks)
+        return await _report_interrupted(ctx, state, hooks)
 
     waiting, requeues = await revoke(ctx, state, outside.owner, [*unfinished, *remaining_bindings(state, outside)])
     result.merge(requeues)

@@ -148,7 +148,7 @@ class Steps:
         # Only a parent that has hints is triggered by every namespace, so its first hints may have missed a change.
         first_hints = proposal.hints.unmatched and not self.state.last_plan.hints.unmatched
         if first_hints and proposal.tenancy is not self._plan_ctx.tenancy:
-            self.result.requeue_after(NO_UNIT, 0.0)
+            self.result.requeue(NO_UNIT)
         self.result.requeue_after(WHOLE, proposal.requeue_after)
 
         self.state.accept(proposal, units)
@@ -216,7 +216,7 @@ class Steps:
     async def _plan_again(self, planned: Planned, stale: frozenset[Key]) -> Plan:
         proposal = await self._propose(planned.batch.units, stale)
         if proposal is None or proposal.plan.removals:
-            self.result.requeue_after(WHOLE, 0.0)
+            self.result.requeue(WHOLE)
         return self.waves.withhold(_without_removals(proposal.plan)) if proposal else planned.plan.having(())
 
     def _check_budget(self, removals: Collection[Decision]) -> BudgetChecked | Entangled:
@@ -247,7 +247,7 @@ class Steps:
         pruned_units = {removal.source.unit for removal in plan.removals if state.is_gone(removal.key)}
         for record in state.records.with_reason(Reason.INVALID):
             if record.unit in pruned_units:
-                self.result.requeue_after(record.part, 0.0)
+                self.result.requeue(record.part)
         return Pruned()
 
     def _removal_plan(self, removals: Collection[Decision]) -> Plan:

@@ -318,7 +318,7 @@ def _settle(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result:
     if desired is None:
         record = record or _tombstone(ctx, state, decision.item.record, result)
     elif record is None and outcome.wrote:
-        result.requeue_after(desired.part, 0.0)  # another client deleted a wanted target: create it again
+        result.requeue(desired.part)  # another client deleted a wanted target: create it again
     elif record is not None and _needs_watch(state, decision, record.reason):
         result.waits.add(Wait(resource_of(desired), desired.ref.namespace, desired.ref.name, desired.part))
     if outcome.orphan:

@@ -56,7 +56,7 @@ async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save
     result.merge(poll_removals(ctx, state))
     result.merge(give_up_on_finalizers(ctx, state))
     if confirmed_records(state.parent, state.records):  # the annotation came before the deletion
-        result.requeue_after(WHOLE, 0.0)
+        result.requeue(WHOLE)
     if problem := cordon(state.parent, state.parent.namespace, ctx.scheduler.plan_context(state.parent).tenancy):
         await save(hold=problem)
         return result

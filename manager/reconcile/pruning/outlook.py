@@ -73,7 +73,7 @@ class Outlook:
         return Unfinished(decision, Reason.WAITING if decision.writes else decision.reason)
 
 
-async def look_ahead(ctx: ReconcileContext, state: ParentState, *, can_render: bool = True) -> Outlook:
+async def forecast_bindings(ctx: ReconcileContext, state: ParentState, *, can_render: bool = True) -> Outlook:
     """Plan all units without changing a target or a record."""
     plan_ctx = ctx.scheduler.plan_context(state.parent)
     outlook = Outlook(owner_of(state.parent, state.last_plan.identity), plan_ctx.tenancy)
@@ -147,14 +147,14 @@ def _unnumbered(state: ParentState, removal: Decision) -> Decision:
 
 async def report_cordoned_access(ctx: ReconcileContext, state: ParentState) -> Result:
     """Find the access that a cordoned parent has withdrawn. Nothing is written."""
-    outlook = await look_ahead(ctx, state)
+    outlook = await forecast_bindings(ctx, state)
     decisions = (decision for decision in (*outlook.bindings, *outlook.removals) if is_binding(decision.key))
     waiting, result = await revoke(ctx, state, outlook.owner, [Unfinished(decision, Reason.CORDONED) for decision in decisions])
     state.note_revocations(waiting)
     return result
 
 
-async def prune_people(
+async def prune_bindings_of_people(
     ctx: ReconcileContext, state: ParentState, outlook: Outlook, budgeted: Plan, save: Save, stopped: Stopped
 ) -> tuple[list[Unfinished], Result]:
     """Of the `budgeted` removals, execute only those of people's bindings. Returns the bindings that are left for `revoke`."""
@@ -170,18 +170,18 @@ async def prune_people(
 
 async def revoke_ahead(ctx: ReconcileContext, state: ParentState, save: Save, stopped: Stopped) -> Result:
     """End the withdrawn access that the steps of this reconcile have not reached. A later step reports what remains."""
-    outlook = await look_ahead(ctx, state)
+    outlook = await forecast_bindings(ctx, state)
     removals = Plan(outlook.owner, tuple(outlook.removals))
     if not state.parent.deleting:
         removals = within_budget(removals, state.parent, state.records, state.pruned, ctx.clock.now()).plan
     # The steps record the removals that wait. These decisions may be older, and would overwrite those records.
     due = removals.having(removal for removal in removals.decisions if not outlook.postponed(removal))
-    unfinished, result = await prune_people(ctx, state, outlook, due, save, stopped)
+    unfinished, result = await prune_bindings_of_people(ctx, state, outlook, due, save, stopped)
     if not stopped():
         await revoke(ctx, state, outlook.owner, unfinished)
     for decision in outlook.bindings:
         if decision.writes and decision.item.record and not outlook.postponed(decision):
-            result.requeue_after(decision.source.unit, 0.0)  # a concurrent step may have had a newer manifest
+            result.requeue(decision.source.unit)  # a concurrent step may have had a newer manifest
     return result
 
 
@@ -201,7 +201,7 @@ async def _revoke_for_next_spec(ctx: ReconcileContext, state: ParentState, inter
     if latest is None or latest.generation <= state.parent.generation:
         return False
     following = replace(state, parent=unpacked(latest))  # the two share their records
-    outlook = await look_ahead(ctx, following)
+    outlook = await forecast_bindings(ctx, following)
     if outlook.removals or any(decision.verb == Verb.APPLY for decision in outlook.bindings):
         interruption.insist()
     if not interruption.is_due():  # the steps could still apply the previous subjects

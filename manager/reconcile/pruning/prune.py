@@ -246,7 +246,7 @@ def _requeue_waiting(ctx: ReconcileContext, state: ParentState, decisions: list[
         if not index.synced(key.group, key.kind):
             result.requeue_after(WHOLE, SHORT_WAIT)
         if (live := index.live(key)) and older(decision.item.live.version, live.version):
-            result.requeue_after(unit_of(decision), 0.0)  # the target changed before its record was set to wait for a change
+            result.requeue(unit_of(decision))  # the target changed before its record was set to wait for a change
     return result
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from apis.problems import Invalid, Unavailable
 from apis.reasons import Reason
-from manager.reconcile.pruning.outlook import look_ahead
+from manager.reconcile.pruning.outlook import forecast_bindings
 from manager.reconcile.pruning.revocation import revoke
 from manager.reconcile.state import WHOLE
 from policy.plan.subjects import EDITOR
@@ -32,7 +32,7 @@ async def without_alice(**policy):
 
 async def revoke_only(scene):
     """Revoke without applying a manifest. Returns the requeues."""
-    outlook = await look_ahead(scene.ctx, scene.current)
+    outlook = await forecast_bindings(scene.ctx, scene.current)
     bindings = list(map(outlook.unfinished, outlook.bindings + outlook.removals))
     waiting, result = await revoke(scene.ctx, scene.current, outlook.owner, bindings)
     scene.current.note_revocations(waiting)
@@ -151,7 +151,7 @@ def edit_unrecorded_people(scene):
 @pytest.mark.parametrize(("change", "after"), [(delete, {}), (recreate, {}), (edit_unrecorded_people, {DEV: SHORT_WAIT})])
 async def test_a_binding_that_changes_after_it_was_judged_is_not_written(monkeypatch, change, after):
     scene = await without_alice()
-    outlook = await look_ahead(scene.ctx, scene.current)
+    outlook = await forecast_bindings(scene.ctx, scene.current)
     get = scene.cluster.get
     before_reads = iter([lambda _scene: None, change])
 
