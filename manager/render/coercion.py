@@ -31,7 +31,7 @@ if TYPE_CHECKING:  # the child process does not need these models
 INDEX_AGE = 60.0  # seconds after which the next use reads the index again
 RECHECK = 1.0  # seconds after which the index is read again for a kind that it lacks
 PUBLISHING = 10.0  # seconds in which a new kind may be served without its schema
-BOILING = 60.0  # the timeout of the child process, in seconds
+REDUCE_TIMEOUT = 60.0  # the timeout of the child process, in seconds
 CACHED = 64  # group versions
 
 Tree = dict[str, Any]
@@ -140,7 +140,7 @@ _NOTHING: Tree = {"kinds": {}, "definitions": {}}
 
 
 async def reduce_in_child(document: bytes, place: str) -> Tree:
-    """Run `boil` on the document in a child process. Raises Unavailable if that fails."""
+    """Run `reduce_schemas` on the document in a child process. Raises Unavailable if that fails."""
     process = await processes.start(
         *(sys.executable, "-s", "-P", "-m", "manager.render.coercion", place),
         environment=wire.environment(("orjson",)),
@@ -150,7 +150,7 @@ async def reduce_in_child(document: bytes, place: str) -> Tree:
         cwd="/",
     )
     try:
-        async with asyncio.timeout(BOILING):
+        async with asyncio.timeout(REDUCE_TIMEOUT):
             answer, _ = await process.communicate(document)
         tree: Tree = orjson.loads(answer)
     except (TimeoutError, OSError, orjson.JSONDecodeError) as error:
@@ -160,7 +160,7 @@ async def reduce_in_child(document: bytes, place: str) -> Tree:
     return tree
 
 
-def boil(document: Tree, place: str) -> Tree:
+def reduce_schemas(document: Tree, place: str) -> Tree:
     """The part of an OpenAPI v3 document that leads to strings, for the kinds of one group version (`apis/apps/v1`, `api/v1`)."""
     schemas: Tree = document.get("components", {}).get("schemas", {})
     nodes = {name: _node(schema) for name, schema in schemas.items() if not name.endswith(".Quantity")}
@@ -312,7 +312,7 @@ def _reachable_definitions(roots: Any, nodes: Tree, useful: set[str]) -> set[str
 
 def main() -> None:
     """Run the child process: read a document from stdin, and write its tree to stdout."""
-    tree = boil(orjson.loads(sys.stdin.buffer.read()), sys.argv[1])
+    tree = reduce_schemas(orjson.loads(sys.stdin.buffer.read()), sys.argv[1])
     sys.stdout.buffer.write(orjson.dumps(tree))
 
 

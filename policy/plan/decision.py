@@ -93,7 +93,7 @@ class Item:
     live: Live | None
     record: Record | None
     condition: bool | Problem = True  # a Problem if the condition failed to evaluate or the object could not be read
-    known: bool = True  # False if the desired state could not be determined
+    known: bool = True  # False if a failure leaves it open whether the parent still wants the target
     peers: tuple[Peer, ...] = ()
     namespace_terminating: bool = False
     restored: Origin | None = None  # the Template instance that had applied it before a restore

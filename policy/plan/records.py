@@ -81,7 +81,7 @@ def attributed(record: Record, desired: Desired) -> Record:
     return replace(moved, group_id=desired.group_id, item=desired.item, sharers=desired.sharers)
 
 
-def announce(decision: Decision, owner: Owner) -> Record | None:
+def pending_record(decision: Decision, owner: Owner) -> Record | None:
     """Return the pending record to store before a target is first written, or None if the inventory already has the target.
 
     An earlier failure stays reported until the next attempt completes, unless it was about an object that has changed (`seen`).
@@ -327,7 +327,7 @@ def _failure_reason(problem: Problem) -> Reason:
 
 def _adds_object(decision: Decision, owner: Owner) -> bool:
     """Whether this write would create or adopt an object that is not in the inventory. A Create always makes a new UID."""
-    return decision.verb == Verb.CREATE or (not decision.keeps_content and announce(decision, owner) is not None)
+    return decision.verb == Verb.CREATE or (not decision.keeps_content and pending_record(decision, owner) is not None)
 
 
 def _may_have_landed(problem: Problem) -> bool:

@@ -24,7 +24,7 @@ from manager.reconcile.actions.outcome import Between, ExecuteOptions, Outcome, 
 from manager.reconcile.applying.executor import execute
 from manager.reconcile.applying.health import HealthChecks
 from manager.reconcile.applying.recreation import guard_batch
-from manager.reconcile.applying.restarts import Restarts, with_announced_restart
+from manager.reconcile.applying.restarts import Restarts, with_pending_restart
 from manager.reconcile.context import ReconcileContext, Result, Wait
 from manager.reconcile.planning.live import read_parent, resource_of
 from manager.reconcile.planning.plan_context import PlanRequest
@@ -34,7 +34,7 @@ from policy.kube.timestamps import format_time, parse_time
 from policy.plan.changes import is_harmless, is_withdrawn_by_team, stamped
 from policy.plan.decide import PRUNES, Decision, Verb
 from policy.plan.order import Plan
-from policy.plan.records import announce
+from policy.plan.records import pending_record
 from policy.plan.sources.settling import is_rewrite, unsettled
 from policy.plan.writing.backoff import STALE_STEP, backoff, repair_delay
 from policy.plan.writing.conflicts import TRIED
@@ -96,14 +96,14 @@ async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, hook
     result = Result()
     for attempt in range(MAX_ATTEMPTS):
         async with hooks.turns.recording:
-            unannounced = await _record_first(ctx, state, plan, hooks)
-        tally = await _execute(ctx, state, plan, hooks, unannounced, last=attempt == MAX_ATTEMPTS - 1)
+            replaced = await _record_first(ctx, state, plan, hooks)
+        tally = await _execute(ctx, state, plan, hooks, replaced, last=attempt == MAX_ATTEMPTS - 1)
         result.merge(tally.result)
 
         if not hooks.whole:
             # These writes were never sent. A pending record would make the finalizer wait for them.
-            for key in tally.unsent & unannounced.keys():
-                state.put(key, unannounced[key])
+            for key in tally.unsent & replaced.keys():
+                state.put(key, replaced[key])
         if not tally.stale:
             break
 
@@ -131,16 +131,16 @@ async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, h
     if needs_finalizer and plan.writes:
         await set_finalizer(ctx, state, present=True)
 
-    announced = {}
+    pending = {}
     async for decision in paced(plan.decisions):
-        if (record := with_announced_restart(decision, announce(decision, plan.owner))) is not None:
-            announced[decision.key] = record
-    if not announced:
+        if (record := with_pending_restart(decision, pending_record(decision, plan.owner))) is not None:
+            pending[decision.key] = record
+    if not pending:
         await _confirm_parent(ctx, state.parent, plan)
         return {}
 
-    before = {key: state.records.get(key) for key in announced}
-    state.put_all(announced)
+    before = {key: state.records.get(key) for key in pending}
+    state.put_all(pending)
     try:
         if not (hooks.is_partial and await state.save_shards()):
             await hooks.write()
@@ -194,7 +194,7 @@ async def _execute(
     state: ParentState,
     plan: Plan,
     hooks: ApplyHooks,
-    unannounced: Mapping[Key, Record | None],
+    replaced: Mapping[Key, Record | None],
     *,
     last: bool,
 ) -> _Tally:
@@ -214,7 +214,7 @@ async def _execute(
             if outcome.wrote or state.records.get(key) is before[key]:
                 _settle(ctx, state, outcome, tally.result)
                 checks.add(outcome)
-                restarts.add(outcome, unannounced.get(key, before[key]))
+                restarts.add(outcome, replaced.get(key, before[key]))
             if outcome.wrote and is_repair(decision):
                 state.retries.repaired(key, ctx.clock.monotonic())
             if outcome.wrote and is_rewrite(decision):
@@ -378,7 +378,7 @@ def unit_of(decision: Decision) -> str:
     return source.part if source is not None else WHOLE
 
 
-def announce_ready(ctx: ReconcileContext, state: ParentState, status: Manifest, success: Reason | None = None) -> bool:
+def emit_ready_event(ctx: ReconcileContext, state: ParentState, status: Manifest, success: Reason | None = None) -> bool:
     """Emit an Event if the Ready condition changed, and return whether it did. `success` replaces the reason of Ready=True.
 
     A reconcile of single units emits none while the parent stays Ready. Each new namespace would cause one for each parent.

@@ -12,7 +12,7 @@ from manager.reconcile.applying.denials import Denials
 from manager.reconcile.applying.transfer import planned_dry_run
 from policy.plan.decide import Decision, Verb
 from policy.plan.order import Plan
-from policy.plan.records import announce, settle
+from policy.plan.records import pending_record, settle
 
 
 async def skip_refused(cluster: Cluster, plan: Plan) -> tuple[Plan, list[tuple[str, Problem]]]:
@@ -27,7 +27,7 @@ async def skip_refused(cluster: Cluster, plan: Plan) -> tuple[Plan, list[tuple[s
 
     async def checked(decision: Decision) -> Decision:
         record = decision.item.record
-        if record is None or decision.metadata_only or announce(decision, plan.owner) is None:
+        if record is None or decision.metadata_only or pending_record(decision, plan.owner) is None:
             return decision
         if record.reason == Reason.UNAVAILABLE:
             return decision  # a dry run would hang too

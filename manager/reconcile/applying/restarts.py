@@ -44,12 +44,12 @@ class _Unfinished:
     waits: bool
 
 
-def with_announced_restart(decision: Decision, announced: Record | None) -> Record | None:
+def with_pending_restart(decision: Decision, pending: Record | None) -> Record | None:
     """The record to store before a write, given the one that a new target needs. None if the stored one is enough."""
     desired = decision.item.desired
     if desired is None or not desired.policy.restart or decision.verb not in (Verb.CREATE, Verb.ADOPT, Verb.APPLY):
-        return announced
-    return before_apply(desired, announced or decision.item.record) or announced
+        return pending
+    return before_apply(desired, pending or decision.item.record) or pending
 
 
 class Restarts:

@@ -15,7 +15,7 @@ from manager.kube.interfaces import Actor
 from manager.reconcile.planning.live import LiveReader, resource_of
 from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
 from manager.reconcile.planning.succession import with_creators, with_eviction
-from manager.reconcile.planning.unresolved import is_known
+from manager.reconcile.planning.unresolved import is_certainly_unwanted
 from manager.reconcile.rendering.desired import Rendering
 from manager.reconcile.rendering.sources import Inputs
 from manager.reconcile.target_hooks import target_hooks_of
@@ -50,11 +50,13 @@ async def observe_targets(
     hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
     keys = records.of(None if request.frozen else request.units)
     unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.noted]
-    known = partial(is_known, rendering, inputs.intent, plan_ctx.tenancy)
+    is_unwanted = partial(is_certainly_unwanted, rendering, inputs.intent, plan_ctx.tenancy)
     failures = rendering.failures(inputs.intent, plan_ctx.tenancy)
     leaving = (orphaning_hooks(record, hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
     return staying + await gathered(
-        _unrendered_item(plan_ctx, live_reader, parent, narrowed(failures, record), known=known(record), request=request)
+        _unrendered_item(
+            plan_ctx, live_reader, parent, narrowed(failures, record), is_unwanted=is_unwanted(record), request=request
+        )
         for record in leaving
     )
 
@@ -68,7 +70,7 @@ async def observe_records(
         live_reader = replace(live_reader, argument="")
     wanted = [record for key, record in records.items() if request.only is None or key in request.only]
     items = await gathered(
-        _unrendered_item(plan_ctx, live_reader, parent, record, known=True, request=request) for record in wanted
+        _unrendered_item(plan_ctx, live_reader, parent, record, is_unwanted=True, request=request) for record in wanted
     )
     return [await target_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now) for item in items]
 
@@ -111,21 +113,32 @@ async def _desired_items(
     found = await gathered(_body(live_reader, target) for target in conditional)
     bodies = dict(zip((target.key for target in conditional), found, strict=True))
     conditions = await _evaluate_conditions(plan_ctx, conditional, bodies, request.now)
-    known = {key: observe(body) if isinstance(body, dict) else None async for key, body in paced(bodies.items())}
-    known.update(observed)
+    already_read = {key: observe(body) if isinstance(body, dict) else None async for key, body in paced(bodies.items())}
+    already_read.update(observed)
 
     manager = parent.manager
     at_once: dict[Key, Item] = {}
     asked_for: list[Desired] = []
     async for target in paced(desired):
-        item = None if (key := target.key) in known else _cached_item(live_reader, manager, target, records.get(key), request)
+        item = (
+            None if (key := target.key) in already_read else _cached_item(live_reader, manager, target, records.get(key), request)
+        )
         if item is None:
             asked_for.append(target)
         else:
             at_once[key] = item
 
     read = await gathered(
-        _item(plan_ctx, live_reader, parent, target, records.get(target.key), conditions.get(target.key, True), known, request)
+        _item(
+            plan_ctx,
+            live_reader,
+            parent,
+            target,
+            records.get(target.key),
+            conditions.get(target.key, True),
+            already_read,
+            request,
+        )
         for target in asked_for
     )
     return [*at_once.values(), *read]
@@ -183,12 +196,12 @@ async def _item(
     target: Desired,
     record: Record | None,
     condition: bool | Problem,
-    known: Mapping[Key, Live | None],
+    already_read: Mapping[Key, Live | None],
     request: PlanRequest,
 ) -> Item:
-    live = known.get(target.key)
+    live = already_read.get(target.key)
     try:
-        if target.key not in known:
+        if target.key not in already_read:
             live = await live_reader.live(resource_of(target), target.key, record, fresh=target.key in request.fresh)
     except Problem as problem:
         condition = await live_reader.explain(problem)
@@ -223,21 +236,21 @@ async def _compared(live_reader: LiveReader, item: Item, target: Desired, compar
 
 
 async def _unrendered_item(
-    plan_ctx: PlanContext, live_reader: LiveReader, parent: Parent, record: Record, *, known: bool, request: PlanRequest
+    plan_ctx: PlanContext, live_reader: LiveReader, parent: Parent, record: Record, *, is_unwanted: bool, request: PlanRequest
 ) -> Item:
-    """The item of a target that is recorded but no longer rendered."""
+    """The item of a target that is recorded but not rendered. Unless it `is_unwanted`, a failure may be the cause."""
     live: Live | None = None
-    unit_problem: Problem | None = None
-    if known or parent.traits.finalizes_targets:  # if another client deleted the target, its finalizer must be removed
+    read_problem: Problem | None = None
+    if is_unwanted or parent.traits.finalizes_targets:  # if another client deleted the target, its finalizer must be removed
         try:
             live = await live_reader.live(resource_of(record), record.key, record, fresh=record.key in request.fresh)
         except Problem as problem:
-            known = known and problem.reason == Reason.KIND_UNKNOWN
-            unit_problem = await live_reader.explain(problem)
+            is_unwanted = is_unwanted and problem.reason == Reason.KIND_UNKNOWN
+            read_problem = await live_reader.explain(problem)
     peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))
     is_terminating = live_reader.namespace_is_terminating(record.key)
     item = Item(
-        record.key, None, live, record, unit_problem or True, known=known, peers=peers, namespace_terminating=is_terminating
+        record.key, None, live, record, read_problem or True, known=is_unwanted, peers=peers, namespace_terminating=is_terminating
     )
     item = ranked(item, parent, live_reader.actor.identity, plan_ctx.parent_of, plan_ctx.tenancy)
     item = exception_hooks_of(parent).with_overrides(item, parent, plan_ctx.parent_of, request.now)

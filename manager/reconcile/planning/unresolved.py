@@ -19,7 +19,7 @@ from policy.ssa.payload import Desired
 from policy.tenancy import WITH_TENANTS, Tenancy, lacks_tenant
 
 
-def is_known(rendering: Rendering, intent: Intent, world: Tenancy, record: Record) -> bool:
+def is_certainly_unwanted(rendering: Rendering, intent: Intent, world: Tenancy, record: Record) -> bool:
     """Whether the target is certainly no longer rendered. That is unknown after an error in its item, its unit or a Tenant."""
     if world.unclear and intent.scope.kind in WITH_TENANTS:
         return False
@@ -38,7 +38,9 @@ def _lacks_tenant(record: Record, intent: Intent, world: Tenancy) -> bool:
 def unresolved_shared(rendering: Rendering, intent: Intent, world: Tenancy, records: RecordIndex) -> frozenset[Key]:
     """The targets of several units that a failed unit or item of this rendering may still want."""
     shared = records.of((SHARED,)) if rendering.problems else ()
-    return frozenset(key for key in shared if key in rendering.noted or not is_known(rendering, intent, world, records[key]))
+    return frozenset(
+        key for key in shared if key in rendering.noted or not is_certainly_unwanted(rendering, intent, world, records[key])
+    )
 
 
 def with_sharers(

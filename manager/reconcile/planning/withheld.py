@@ -9,7 +9,7 @@ from apis.reasons import Reason
 from apis.record import PendingChange, Record
 from manager.reconcile.planning.observe import observe_records
 from manager.reconcile.planning.plan_context import PlanContext, PlanRequest
-from manager.reconcile.planning.unresolved import is_known
+from manager.reconcile.planning.unresolved import is_certainly_unwanted
 from manager.reconcile.rendering.desired import Rendering
 from manager.reconcile.rendering.sources import Inputs
 from policy.kube.contents import is_binding
@@ -39,7 +39,11 @@ async def withheld_bindings(
             replacing.setdefault(digest_of_item(target.item), set()).update(names_in(target))
 
     complete = replace(rendering, failed_items=rendering.incomplete_items)
-    known = {key: each for key, each in records.items() if key in own or is_known(complete, inputs.intent, inputs.tenancy, each)}
+    known = {
+        key: each
+        for key, each in records.items()
+        if key in own or is_certainly_unwanted(complete, inputs.intent, inputs.tenancy, each)
+    }
     observed = await observe_records(plan_ctx, inputs.parent, inputs.actor, known, request)
     decisions = (
         _rendered(item, own[item.key]) if item.key in own else _dropped(item, known[item.key], replacing)

@@ -7,7 +7,7 @@ from itertools import chain
 from apis.meta import Key
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
-from manager.reconcile.applying.apply import announce_ready
+from manager.reconcile.applying.apply import emit_ready_event
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.hooks import Hooks
 from manager.reconcile.reporting.failures import failures_field
@@ -73,7 +73,7 @@ async def save_status(
     if not working:  # a target that is still being applied has not failed
         state.note_tolerated(status)
     await state.save(status, keep_generation=True)
-    announce_ready(ctx, state, status)
+    emit_ready_event(ctx, state, status)
     if is_waiting(facts) and status["conditions"][0]["status"] == "Unknown":
         state.note_ready("Unknown", "")  # a wait can be long, so the metrics must not keep showing Ready
 

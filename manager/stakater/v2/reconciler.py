@@ -22,8 +22,8 @@ from apis.stakater.v2status import FallbackReason
 from manager.reconcile.applying.apply import (
     MAX_ATTEMPTS,
     ApplyHooks,
-    announce_ready,
     apply_plan,
+    emit_ready_event,
     finish,
     plan_targets,
     retry_delay,
@@ -316,7 +316,7 @@ class _Reconcile:
     async def _write(self, summary: Summary, made: RenderedInstance | None = None, back: OutputValues | None = None) -> None:
         status = build_status(self.state, summary, self.tracked, made, back)
         await self.state.save(status)
-        if announce_ready(self.ctx, self.state, status, Reason.SUCCEEDED) and self.state.ready[0] == "True":
+        if emit_ready_event(self.ctx, self.state, status, Reason.SUCCEEDED) and self.state.ready[0] == "True":
             log.info("Successfully reconciled TemplateInstance", parent=str(self.state.parent))
 
 

@@ -15,7 +15,7 @@ from manager.library.expiry import note_ends, prune_ended
 from manager.library.scheduler import SingleCall
 from manager.reconcile.hooks import NATIVE
 from manager.reconcile.planning.peers import Peers, _can_join
-from manager.reconcile.planning.unresolved import is_known
+from manager.reconcile.planning.unresolved import is_certainly_unwanted
 from manager.reconcile.pruning.finalize import finalize, give_up_without_account, prune_unguarded
 from manager.reconcile.pruning.orphans import match_orphans
 from manager.reconcile.pruning.prune import OUTDATED_DELAY, prune, prune_all, record_choices
@@ -93,7 +93,7 @@ async def claims(scene, *sharing):
     ],
 )
 def test_a_target_is_not_unwanted_after_an_error_in_its_unit_or_in_a_tenant(scope, tenants, failed, unit, known):
-    assert is_known(Rendering(unknown=failed), intent(scope), replace(WORLD, **tenants), record(unit=unit)) is known
+    assert is_certainly_unwanted(Rendering(unknown=failed), intent(scope), replace(WORLD, **tenants), record(unit=unit)) is known
 
 
 async def test_only_a_deleted_parent_prunes_without_the_list_of_the_other_parents(scene):

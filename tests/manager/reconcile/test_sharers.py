@@ -9,7 +9,7 @@ from apis.parts import MAX_LISTED, digest_of_item
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import SHARED
-from manager.reconcile.planning.unresolved import is_known, with_sharers
+from manager.reconcile.planning.unresolved import is_certainly_unwanted, with_sharers
 from manager.reconcile.rendering.desired import Rendering
 from policy.inventory.items import records_of, status_items
 from policy.inventory.shards import decode, encode
@@ -45,7 +45,11 @@ def after(stored, working="", failing="", *, unplanned=None, target=SECRET, scop
     for unit, item in parts(failing):
         rendering.fail_item(unit, item, NO_GROUP, BROKEN) if item else rendering.fail(unit, BROKEN)
     if not working:
-        return None if is_known(rendering, intent, WORLD, stored) else narrowed(rendering.failures(intent, WORLD), stored)
+        return (
+            None
+            if is_certainly_unwanted(rendering, intent, WORLD, stored)
+            else narrowed(rendering.failures(intent, WORLD), stored)
+        )
     rendering.unmerged = [
         replace(target, scope=scope.value, unit=unit, tenant=WORLD.owner.get(unit, unit), item=item)
         for unit, item in parts(working)

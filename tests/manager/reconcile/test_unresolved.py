@@ -9,7 +9,7 @@ from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.record import SHARED
 from manager.reconcile.planning.plan_context import UnitProblem
-from manager.reconcile.planning.unresolved import is_known, unresolved_shared, with_sharers
+from manager.reconcile.planning.unresolved import is_certainly_unwanted, unresolved_shared, with_sharers
 from manager.reconcile.rendering.desired import Rendering
 from policy.record_index import RecordIndex
 from tests.support.build import record, want
@@ -25,13 +25,16 @@ def test_a_failed_item_keeps_its_target_unless_it_has_left_the_tenant(namespace,
     recorded = record(unit="solar", item=f"Service {namespace}/web")
     rendering = Rendering()
     rendering.failed_items.targets.add(recorded.key)
-    assert is_known(rendering, intent(ScopeKind.TENANT), WORLD, recorded) is unwanted
+    assert is_certainly_unwanted(rendering, intent(ScopeKind.TENANT), WORLD, recorded) is unwanted
 
 
 @pytest.mark.parametrize(("problems", "unwanted"), [([], True), ([PROBLEM], False)])
 def test_any_problem_keeps_a_target_whose_unit_was_lost_with_the_inventory(problems, unwanted):
     rebuilt = record(want(kind="ClusterRole", namespace=""), payload="", account="")
-    assert is_known(Rendering(problems=problems, unknown={each.unit for each in problems}), intent(), WORLD, rebuilt) is unwanted
+    assert (
+        is_certainly_unwanted(Rendering(problems=problems, unknown={each.unit for each in problems}), intent(), WORLD, rebuilt)
+        is unwanted
+    )
 
 
 @pytest.mark.parametrize(
@@ -90,8 +93,8 @@ def test_an_item_that_fails_after_an_edit_of_the_scope_keeps_the_data_that_it_ma
     old = record(want(name, kind=kind), item=item)
     if kind == "Secret":
         old = replace(old, scope="Namespace", sharers="solar/solar-dev/other")
-    assert is_known(rendering, by_tenant, WORLD, old) is not kept
-    assert not is_known(Rendering(unknown={"solar"}), by_tenant, WORLD, old)
+    assert is_certainly_unwanted(rendering, by_tenant, WORLD, old) is not kept
+    assert not is_certainly_unwanted(Rendering(unknown={"solar"}), by_tenant, WORLD, old)
 
 
 @pytest.mark.parametrize(
@@ -100,4 +103,4 @@ def test_an_item_that_fails_after_an_edit_of_the_scope_keeps_the_data_that_it_ma
 )
 def test_the_data_of_scope_tenant_stays_while_all_namespaces_are_rendered_without_their_tenants(kind, unknown, kept):
     old = record(want(kind=kind), unit="solar")
-    assert is_known(Rendering(), intent(ScopeKind.ALL_NAMESPACES), replace(WORLD, unknown=unknown), old) is not kept
+    assert is_certainly_unwanted(Rendering(), intent(ScopeKind.ALL_NAMESPACES), replace(WORLD, unknown=unknown), old) is not kept

@@ -8,7 +8,7 @@ import pytest
 
 from apis.meta import Ref
 from apis.problems import Gone, Problem, Unavailable
-from manager.render.coercion import INDEX_AGE, PUBLISHING, Schemas, boil, is_string, reduce_in_child, with_text
+from manager.render.coercion import INDEX_AGE, PUBLISHING, Schemas, is_string, reduce_in_child, reduce_schemas, with_text
 from tests.support.api import Api
 
 INT_OR_STRING = {"x-kubernetes-int-or-string": True}
@@ -80,15 +80,15 @@ SPEC: dict[str, Any] = {
     ],
 )
 def test_path_is_a_string_only_if_the_schema_allows_no_other_type(path: tuple[str | int, ...], verdict: bool) -> None:
-    tree = boil(document(SPEC), "apis/example.org/v1")
+    tree = reduce_schemas(document(SPEC), "apis/example.org/v1")
     assert is_string(tree, "CronTab", path) is verdict
     assert not is_string(tree, "Other", path)
 
 
 def test_only_definitions_that_lead_to_strings_are_kept() -> None:
-    tree = boil(document(SPEC), "apis/example.org/v1")
+    tree = reduce_schemas(document(SPEC), "apis/example.org/v1")
     assert (set(tree["definitions"]), tree["kinds"]) == ({"Kind", "Meta", "Tree"}, {"CronTab": "Kind"})
-    assert boil(document(SPEC), "apis/example.org/v2")["kinds"] == {}
+    assert reduce_schemas(document(SPEC), "apis/example.org/v2")["kinds"] == {}
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ from apis.record import MESSAGE_LIMIT, Record
 from policy.plan.decide import Decision, Item, Verb, decide
 from policy.plan.order import held_back
 from policy.plan.ownership.peers import Proof
-from policy.plan.records import DELETED_NAMESPACE, announce, first_record, joined_record, settle
+from policy.plan.records import DELETED_NAMESPACE, first_record, joined_record, pending_record, settle
 from policy.plan.writing.conflicts import conflict_basis
 from tests.support.build import OWNER, hold, item, live, policy, record, want
 
@@ -51,7 +51,7 @@ def settled(of: Item, problem: Problem | None = None) -> Record | None:
     ],
 )
 def test_unrecorded_target_is_recorded_before_the_write(of: Item, why: str) -> None:
-    announced = announce(decide(of, OWNER), OWNER)
+    announced = pending_record(decide(of, OWNER), OWNER)
     assert announced is not None, why
     assert (announced.pending, announced.account, announced.uid) == (True, "platform/distributor", ""), why
 
@@ -70,7 +70,7 @@ def test_unrecorded_target_is_recorded_before_the_write(of: Item, why: str) -> N
     ],
 )
 def test_recorded_target_is_not_recorded_again(of: Item, why: str) -> None:
-    assert announce(decide(of, OWNER), OWNER) is None, why
+    assert pending_record(decide(of, OWNER), OWNER) is None, why
 
 
 def test_a_first_record_has_the_wanted_policy_without_its_condition() -> None:
