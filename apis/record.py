@@ -27,8 +27,8 @@ class PendingChange(NamedTuple):
     since: int = 0  # the number of its first change since it was Ready; 0 if it had failed without a change
     payload: str = ""  # digest of the new manifest; "" if the target is withdrawn
     replacement: str = ""  # the name of the target that replaces it
-    heirs: tuple[str, ...] = ()  # the UIDs of the parents that may take it over
-    offered: str = ""  # when it began to wait for those parents
+    next_parents: tuple[str, ...] = ()  # the UIDs of the parents that may take it over
+    transfer_since: str = ""  # when it began to wait for those parents
     confirmed: str = ""  # the reason that a user's confirmation overrides
     waves: bool = False  # a rollout has withdrawn it, so its removal waits for its wave
     follows: bool = False  # only a change of an object in its own namespace has withdrawn it

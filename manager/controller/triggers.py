@@ -99,14 +99,16 @@ class Triggers:
         if before is not None:
             self._queue_overridden(exception_hooks_of(after).overridden_keys(before, after))
 
-        if (heirs := after.status.get("heirs")) and (before is None or before.status != after.status):
+        if (next_parents := after.status.get("heirs")) and (before is None or before.status != after.status):
             # A new entry of `status.heirs` may have changed since it was rendered, and no event has queued this parent for
             # that change.
-            new = before is None or before.status.get("heirs") != heirs
+            new = before is None or before.status.get("heirs") != next_parents
             self._queue_heirs(after)
             if new:
                 self.queue.add(after.uid)
-        if before is not None and before.status.get("heirs") != heirs:  # it may have deleted a target that they could not apply
+        if (
+            before is not None and before.status.get("heirs") != next_parents
+        ):  # it may have deleted a target that they could not apply
             self._queue_heirs(before)
 
         if before is None or any(test(before) != test(after) for test in (is_ready, satisfies_dependents)):

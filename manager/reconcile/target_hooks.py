@@ -12,7 +12,7 @@ from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.actions.removing import release
 from manager.reconcile.planning.live import LiveReader
 from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.planning.succession import with_offer
+from manager.reconcile.planning.succession import with_transfer
 from policy.plan.decision import Decision, Item, Owner
 from policy.ssa.predecessor import Predecessor
 
@@ -28,7 +28,7 @@ class TargetHooks:
 
     async def with_succession(self, plan_ctx: PlanContext, parent: Parent, item: Item, now: datetime) -> Item:
         """The item, with any handover to or from another parent of its object."""
-        return await with_offer(plan_ctx, parent, item)
+        return await with_transfer(plan_ctx, parent, item)
 
     async def with_restored(self, live_reader: LiveReader, parent: Parent, items: list[Item], now: datetime) -> list[Item]:
         """The desired items, with `Item.restored` for a kind whose targets have no origin annotation."""

@@ -20,6 +20,9 @@ REASONS = {reason.value: reason for reason in Reason}
 
 Records = Mapping[Key, Record]
 
+_CHANGE_KEYS = {name: name for name in PendingChange._fields} | {"next_parents": "heirs", "transfer_since": "offered"}
+"""The stored key of each field of a pending change."""
+
 
 def unreadable(what: str) -> Blocked:
     """The problem for an inventory that cannot be read. Such an inventory must never be treated as empty."""
@@ -32,13 +35,14 @@ def unreadable(what: str) -> Blocked:
 
 def encode_change(change: PendingChange) -> Manifest:
     """The stored form of a pending change."""
-    return non_empty(**change._asdict() | {"heirs": list(change.heirs)})
+    values = change._asdict() | {"next_parents": list(change.next_parents)}
+    return non_empty(**{key: values[name] for name, key in _CHANGE_KEYS.items()})
 
 
 def decode_change(stored: Manifest) -> PendingChange:
     """Parse a pending change. Fields of a newer version are ignored."""
-    known = {name: stored[name] for name in PendingChange._fields if name in stored}
-    return PendingChange(**known | {"heirs": tuple(stored.get("heirs", ()))})
+    known = {name: stored[key] for name, key in _CHANGE_KEYS.items() if key in stored}
+    return PendingChange(**known | {"next_parents": tuple(known.get("next_parents", ()))})
 
 
 def with_until(record: Record, until: str) -> Record:

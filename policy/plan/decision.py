@@ -133,9 +133,9 @@ class Item:
         return tuple([peer.holding for peer in self.peers if peer.precedence is Precedence.LOWER]) if self.peers else ()
 
     @property
-    def offered_by(self) -> tuple[str, ...]:
+    def transfer_from(self) -> tuple[str, ...]:
         """The holders that wait for this parent to take the object over."""
-        return tuple([hold.manager for hold in self.proving(Proof.OFFERS)]) if self.peers else ()
+        return tuple([hold.manager for hold in self.proving(Proof.TRANSFERS)]) if self.peers else ()
 
     @property
     def is_joinable(self) -> bool:
@@ -144,13 +144,13 @@ class Item:
 
     @property
     def kept_by(self) -> tuple[Holding, ...]:
-        """The other parents that neither offer the object to this one, nor have to yield it."""
-        return tuple(hold for hold in self.managed_by if hold.manager not in self.offered_by and hold not in self.lower)
+        """The other parents that neither transfer the object to this one, nor have to yield it."""
+        return tuple(hold for hold in self.managed_by if hold.manager not in self.transfer_from and hold not in self.lower)
 
     @property
     def superiors(self) -> tuple[Holding, ...]:
-        """The parents whose fields this one must not change. An offer ends their precedence."""
-        return tuple(hold for hold in self.higher if hold.manager not in self.offered_by) if self.peers else ()
+        """The parents whose fields this one must not change. A transfer ends their precedence."""
+        return tuple(hold for hold in self.higher if hold.manager not in self.transfer_from) if self.peers else ()
 
     @property
     def superior_managers(self) -> set[str]:

@@ -286,7 +286,7 @@ def _after_conflict(decision: Decision, desired: Desired, record: Record, owner:
     if is_locked_out or decision.reason in (Reason.FOREIGN, Reason.TAKEN_OVER):
         record = replace(record, uid="", created=False, pending=False)
 
-    basis = conflict_basis(desired, live, decision.item.offered_by) if live is not None else ""
+    basis = conflict_basis(desired, live, decision.item.transfer_from) if live is not None else ""
     return replace(failed(record, decision.reason, decision.message), seen=basis)
 
 
@@ -313,7 +313,7 @@ def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: 
         failed(attributed(record, desired), _failure_reason(problem), _failure_message(problem, decision.item, desired, owner)),
         account=record.account or owner.account,
         pending=record.pending or (_adds_object(decision, owner) and _may_have_landed(problem)),
-        seen=conflict_basis(desired, live, decision.item.offered_by) if problem.reason in TRIED and live is not None else "",
+        seen=conflict_basis(desired, live, decision.item.transfer_from) if problem.reason in TRIED and live is not None else "",
         note=record.note if live is not None else "",
     )
 

@@ -36,7 +36,7 @@ def update(item: Item, owner: Owner) -> Decision:
     """Apply the manifest if the object differs from it. A parent that joins an object counts as one of its creators."""
     desired, live = _desired(item), _live(item)
     created = was_created(item, owner) or not is_managed(item, owner)
-    reason = Reason.HANDED_OVER if item.offered_by else compare(item, desired, live, owner, created=created)
+    reason = Reason.HANDED_OVER if item.transfer_from else compare(item, desired, live, owner, created=created)
     if reason is Reason.UNCHANGED:
         return Decision(item, Verb.SKIP, reason, created=created)
     if reason is Reason.KEPT_SINCE_UPGRADE:
@@ -125,7 +125,7 @@ def update_metadata(item: Item, owner: Owner) -> Decision:
     mine = _live(item).held_by(owner.manager)
     if mine is None:
         return replace(skipped, verb=Verb.SKIP if restored_origin(item, owner) is None else Verb.ADOPT, metadata_only=True)
-    return replace(skipped, metadata_only=metadata_differs(item, _desired(item), mine, owner) or bool(item.offered_by))
+    return replace(skipped, metadata_only=metadata_differs(item, _desired(item), mine, owner) or bool(item.transfer_from))
 
 
 def join_metadata(item: Item, owner: Owner) -> Decision:

@@ -129,18 +129,18 @@ class AccessRule:
             return Verdict(waiting=Revocation(withdrawn, cause, _WAITS[cause]))
         if taken and not record.people:
             return Verdict(waiting=Revocation(withdrawn, Reason.FIELD_TAKEN, _TAKEN))
-        if cause == Reason.HANDOVER_PENDING and self._is_newly_offered(record):
+        if cause == Reason.HANDOVER_PENDING and self._is_new_transfer(record):
             return Verdict(waiting=Revocation(withdrawn, cause, f"another parent has {SHORT_WAIT:.0f} s to take it over"))
 
         replaced = frozenset(person for person in withdrawn if self.replacements.of(record, person))
         message = "the binding that replaces it is not applied: correct the cause in the condition Ready, or remove that binding"
         return Verdict(withdrawn - replaced, Revocation(replaced, Reason.REPLACEMENT_PENDING, message) if replaced else None)
 
-    def _is_newly_offered(self, record: Record) -> bool:
+    def _is_new_transfer(self, record: Record) -> bool:
         change = withdrawal(record)
-        if change is None or not change.offered:
+        if change is None or not change.transfer_since:
             return False
-        return (self.now - parse_time(change.offered)).total_seconds() < SHORT_WAIT
+        return (self.now - parse_time(change.transfer_since)).total_seconds() < SHORT_WAIT
 
 
 def _changes_role(decision: Decision, subjects: Subjects) -> bool:

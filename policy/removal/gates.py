@@ -64,7 +64,7 @@ GATES = (
     Gate(timing.await_wave, concerns=_with_groups, wait=Reason.ROLLOUT_PENDING),
     Gate(timing.await_source, concerns=_with_groups, wait=Reason.SOURCE_PENDING),
     # A target stays until its replacements are Ready, or until another parent that renders it has taken it over.
-    Gate(timing.await_replacement_before_offer, concerns=_all_but_permits, wait=Reason.REPLACEMENT_PENDING),
+    Gate(timing.await_replacement_before_transfer, concerns=_all_but_permits, wait=Reason.REPLACEMENT_PENDING),
     Gate(handover.ignore_unpermitted, concerns=_handing_over, needs=Read.CLAIMS),
     Gate(handover.await_next_parent, concerns=_handing_over, wait=Reason.HANDOVER_PENDING),
     Gate(timing.await_replacement, concerns=_all_but_permits, wait=Reason.REPLACEMENT_PENDING),

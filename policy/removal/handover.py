@@ -30,7 +30,7 @@ def ignore_unpermitted(removal: Decision, record: Record, evidence: Evidence) ->
 
 
 def await_next_parent(removal: Decision, record: Record, evidence: Evidence) -> Decision:
-    """A target is offered to the parents that claim it, for as long as `_max_delay` allows."""
+    """A target is kept for the parents that claim it, for as long as `_max_delay` allows."""
     claims = [claim for claim in evidence.claims[record.key] if claim.permitted is not False]
     if not claims or removal.verb == Verb.ORPHAN:
         return removal
@@ -38,12 +38,12 @@ def await_next_parent(removal: Decision, record: Record, evidence: Evidence) -> 
         claims = [claim for claim in claims if not claim.tenant]  # a tenant must not intercept a move within the platform
 
     change = withdrawal(record) or PendingChange()
-    change = change._replace(offered=change.offered or format_time(evidence.now))
-    waited = (evidence.now - parse_time(change.offered)).total_seconds()
+    change = change._replace(transfer_since=change.transfer_since or format_time(evidence.now))
+    waited = (evidence.now - parse_time(change.transfer_since)).total_seconds()
     if awaited := [claim for claim in claims if waited < _max_delay(claim, record, evidence)]:
         if waited >= LONG_WAIT and all(claim.by_failed_item for claim in awaited):
             return _leave_to_user(removal, record, evidence, awaited[0])
-        return _offer(removal, record, evidence, change, awaited)
+        return _keep_for_transfer(removal, record, evidence, change, awaited)
     is_wanted = removal.verb == Verb.REMOVE and any(claim.named for claim in claims)
     return without_waiting(removal) if evidence.blocks_namespace and is_wanted else removal
 
@@ -58,12 +58,14 @@ def _leave_to_user(removal: Decision, record: Record, evidence: Evidence, claim:
     return unconfirmed(removal, evidence) if evidence.leaves_data else removal.postponed(Reason.CONFIRMATION_PENDING, why)
 
 
-def _offer(removal: Decision, record: Record, evidence: Evidence, change: PendingChange, awaited: list[Claim]) -> Decision:
+def _keep_for_transfer(
+    removal: Decision, record: Record, evidence: Evidence, change: PendingChange, awaited: list[Claim]
+) -> Decision:
     first = max(awaited, key=lambda claim: _max_delay(claim, record, evidence))
     seconds = _max_delay(first, record, evidence)
     if first.permitted is None and seconds == inf:
-        change = change._replace(offered="")  # the other parent's time begins after the outage
-    change = change._replace(heirs=tuple(claim.parent for claim in awaited if claim.permitted))
+        change = change._replace(transfer_since="")  # the other parent's time begins after the outage
+    change = change._replace(next_parents=tuple(claim.parent for claim in awaited if claim.permitted))
     message = _handover_message(first, seconds)
     if seconds < inf and removal.verb == Verb.REMOVE and has_data(record) and not evidence.blocks_namespace:
         message += "; after that time, it is deleted with its data"
@@ -81,7 +83,7 @@ def needs_poll(decision: Decision, evidence: Evidence) -> bool:
     claims = evidence.claims[record.key]
     if any(claim.permitted is None for claim in claims):
         return True
-    awaited = (claim for claim in claims if claim.parent in change.heirs)
+    awaited = (claim for claim in claims if claim.parent in change.next_parents)
     return any(not claim.rendered or _max_delay(claim, record, evidence) < inf for claim in awaited)
 
 

@@ -60,8 +60,8 @@ def source_deadline(record: Record | None) -> datetime | None:
     return parse_time(change.missing) + SOURCE_WAIT if change and change.missing else None
 
 
-def await_replacement_before_offer(removal: Decision, record: Record, evidence: Evidence) -> Decision:
-    """Like `await_replacement`, but ignores FieldTaken. Two parents that swap targets would otherwise never offer them."""
+def await_replacement_before_transfer(removal: Decision, record: Record, evidence: Evidence) -> Decision:
+    """Like `await_replacement`, but ignores FieldTaken. Two parents that swap targets would otherwise never transfer them."""
     return await_replacement(removal, record, evidence, ignored=Reason.FIELD_TAKEN)
 
 

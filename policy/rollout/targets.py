@@ -198,7 +198,7 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
 def _without_consent(record: Record) -> PendingChange | None:
     """A target is wanted again, so a later removal needs its own confirmation and its own wait."""
     change = withdrawal(record)
-    return record.change if change is None else change._replace(confirmed="", missing="", offered="", heirs=())
+    return record.change if change is None else change._replace(confirmed="", missing="", transfer_since="", next_parents=())
 
 
 def _has_drifted(record: Record, live: Live | None, owner: Owner) -> bool:

@@ -84,9 +84,9 @@ def _has_lost_ownership(live: Live, owner: Owner) -> bool:
 
 
 def _is_taken_over(item: Item, owner: Owner) -> bool:
-    """Whether another existing parent manages the object with the same field manager, and does not offer it."""
+    """Whether another existing parent manages the object with the same field manager, and does not transfer it."""
     manager = field_manager(owner.manager)
-    return any(field_manager(hold.manager) == manager for hold in item.managed_by if hold.manager not in item.offered_by)
+    return any(field_manager(hold.manager) == manager for hold in item.managed_by if hold.manager not in item.transfer_from)
 
 
 def is_installed_by_another(item: Item, desired: Desired, live: Live, owner: Owner) -> bool:

@@ -50,7 +50,7 @@ def draft_apply(decision: Decision, desired: Desired, owner: Owner, found: Manif
 
 def _retained(decision: Decision, applied: Manifest, manifest: Manifest) -> Manifest:
     """The applied fields that stay if the manifest lacks them. Those that pass from another parent do not."""
-    if decision.item.offered_by:
+    if decision.item.transfer_from:
         return {}
     dropped = (*((name,) for name in data_fields(manifest)), ("metadata", "annotations", HELM_RESOURCE_POLICY))
     retained: Manifest = without(applied, dropped)
@@ -81,7 +81,7 @@ def _resolve_controller(decision: Decision, desired: Desired, found: Manifest) -
         return decision.created, []
     if controller["uid"] == write_options.owner["uid"]:
         return True, without_owner(found, controller["uid"]) if write_options.stays else []
-    if decision.created and decision.item.offered_by:
+    if decision.created and decision.item.transfer_from:
         return True, without_owner(found, controller["uid"])
     if _yields(write_options, controller):
         at = found["metadata"]["ownerReferences"].index(controller)

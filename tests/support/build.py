@@ -119,7 +119,7 @@ def item(
     managed_by: tuple[Holding, ...] = (),
     higher: tuple[Holding, ...] = (),
     lower: tuple[Holding, ...] = (),
-    offered_by: tuple[str, ...] = (),
+    transfer_from: tuple[str, ...] = (),
     proof: Proof | None = None,
     **facts: Any,
 ) -> Item:
@@ -131,7 +131,7 @@ def item(
     named = {one.manager: one for one in (*managed_by, *higher, *lower)}.values()  # a ranked holding has the title
     peers = tuple(Peer(one, one in managed_by, ranks[one]) for one in named)
     built = Item(key, desired, there, remembered, condition, peers=peers, **facts)
-    built = built.with_proof(Proof.OFFERS, *(one for one in named if one.manager in offered_by))
+    built = built.with_proof(Proof.TRANSFERS, *(one for one in named if one.manager in transfer_from))
     assert proof is None or peers
     return built if proof is None else built.with_proof(proof, *named)
 

@@ -48,15 +48,15 @@ class Write(NamedTuple):
 
 
 class Aftermath:
-    """The writes to each object in their order, and the objects that parents offer to each other."""
+    """The writes to each object in their order, and the objects that parents transfer to each other."""
 
     def __init__(self) -> None:
         self._writes: dict[tuple[str, str], dict[Key, dict[str, Write]]] = defaultdict(dict)  # by kind, object and parent
         self._planned: dict[str, set[Key]] = {}  # by parent
         self._planners: dict[Key, set[str]] = defaultdict(set)
         self._readers: dict[Key, set[str]] = defaultdict(set)  # an empty namespace or name stands for all
-        self.offers: dict[str, dict[Key, Record]] = defaultdict(dict)  # by parent
-        self.offer_waits: dict[Key, tuple[Wait, ...]] = {}
+        self.transfers: dict[str, dict[Key, Record]] = defaultdict(dict)  # by parent
+        self.transfer_waits: dict[Key, tuple[Wait, ...]] = {}
 
     def before(self, uid: str, key: Key) -> list[Write]:
         """The writes to an object that precede those of a parent."""
@@ -81,26 +81,28 @@ class Aftermath:
         uid = report.parent.uid
         for source in sources:
             self._readers[Key(source.resource.group, source.resource.kind, source.namespace, source.name)].add(uid)
-        offers = dict(self._new_offers(report))
-        self.offers[uid] |= offers
-        self.offer_waits |= {each.decision.key: each.rollout_waits for each in report.targets if each.decision.key in offers}
-        outdated = {other for record in offers.values() if record.change for other in (uid, *record.change.heirs)}
+        transfers = dict(self._new_transfers(report))
+        self.transfers[uid] |= transfers
+        self.transfer_waits |= {
+            each.decision.key: each.rollout_waits for each in report.targets if each.decision.key in transfers
+        }
+        outdated = {other for record in transfers.values() if record.change for other in (uid, *record.change.next_parents)}
 
-        # An offered object waits until its heirs are planned.
+        # A transferred object waits until its next parents are planned.
         happening = (replace(target.outcome, waits=target.waits) for target in report.targets if not target.is_indefinite)
         writes = {each.decision.key: Write(report.parent, each) for each in happening if each.succeeds}
         keys = self._planned.setdefault(uid, set())
         keys.update(target.decision.key for target in report.targets)
         for key in keys:
             self._planners[key].add(uid)
-            if self._put(uid, key, None if key in offers else writes.get(key)):
+            if self._put(uid, key, None if key in transfers else writes.get(key)):
                 outdated |= self._affected(key) - {uid}
         return outdated & self._planned.keys()
 
-    def _new_offers(self, report: PlanReport) -> Iterator[tuple[Key, Record]]:
+    def _new_transfers(self, report: PlanReport) -> Iterator[tuple[Key, Record]]:
         for target in report.targets:
             record = target.decision.item.record
-            if record and target.reason == Reason.HANDOVER_PENDING and record.key not in self.offers[report.parent.uid]:
+            if record and target.reason == Reason.HANDOVER_PENDING and record.key not in self.transfers[report.parent.uid]:
                 yield record.key, replace(record, reason=target.reason)
 
     def _put(self, uid: str, key: Key, write: Write | None) -> bool:
@@ -121,7 +123,7 @@ class Aftermath:
         return affected - self._writes[key[:2]][key].keys()
 
     def inventory(self, uid: str, stored: Mapping[Key, Record]) -> Mapping[Key, Record]:
-        """A parent's records after its removals, and with its offers."""
+        """A parent's records after its removals, and with its transfers."""
         writes = ((key, self.write_of(uid, key)) for key in stored)
         removed = {key for key, write in writes if write and write.target.verb in (Verb.REMOVE, Verb.RELEASE)}
-        return {key: record for key, record in stored.items() if key not in removed} | self.offers[uid]
+        return {key: record for key, record in stored.items() if key not in removed} | self.transfers[uid]

@@ -16,7 +16,7 @@ from manager.dryrun.object_names import key_of
 from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
 from manager.kube.resources import CAPSULE_TENANTS
 from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.reporting.status import heirs
+from manager.reconcile.reporting.status import next_parents
 from policy.plan.decide import Decision, Verb
 from policy.removal.containers import is_container
 from policy.tenancy import Tenancy, TenantSource, labels_of
@@ -44,13 +44,13 @@ class Foresight(Layer):
         return bool(self._aftermath.before(self._uid, key))
 
     def waits(self, decision: Decision) -> Sequence[Wait]:
-        """The waits of another parent that must first offer or delete the object, or delete the data in it."""
+        """The waits of another parent that must first transfer or delete the object, or delete the data in it."""
         return [wait._replace(is_rollout=False) for wait in self._waits_of_others(decision)]
 
     def _waits_of_others(self, decision: Decision) -> Sequence[Wait]:
         key = decision.key
-        if decision.item.offered_by:
-            return self._aftermath.offer_waits.get(key, ())
+        if decision.item.transfer_from:
+            return self._aftermath.transfer_waits.get(key, ())
         deletions = self._aftermath.before(self._uid, key) if decision.verb == Verb.CREATE else []
         if decision.verb == Verb.REMOVE and is_container(key):
             deletions = self._aftermath.data_deletions_in(self._uid, key)
@@ -87,8 +87,8 @@ class Foresight(Layer):
 
     def _parent_of(self, uid: str) -> Parent | None:
         parent = self.cache.parents.get(uid)
-        if parent is not None and uid not in self._parents and (offers := self._aftermath.offers[uid]):
-            status = {**parent.status, "heirs": heirs(offers)}
+        if parent is not None and uid not in self._parents and (transfers := self._aftermath.transfers[uid]):
+            status = {**parent.status, "heirs": next_parents(transfers)}
             self._parents[uid] = Parent(parent.kind, parent.object | {"status": status})
         return self._parents.get(uid, parent)
 

@@ -67,8 +67,10 @@ async def plan_parents(planner: Planner, cache: Cache, wanted: Sequence[Parent])
             outdated.discard(parent.uid)
             if not planner.only_renders:
                 outdated |= aftermath.add(report, planning.sources)
-        # The heirs of an object must take it before its old parent is planned again.
-        due = sorted((parent for parent in wanted if parent.uid in outdated), key=lambda each: bool(aftermath.offers[each.uid]))
+        # The next parents of an object must take it before its old parent is planned again.
+        due = sorted(
+            (parent for parent in wanted if parent.uid in outdated), key=lambda each: bool(aftermath.transfers[each.uid])
+        )
     for parent in due:
         reports[parent.uid] = replace(reports[parent.uid], warnings=(*reports[parent.uid].warnings, UNSETTLED))
     return tuple(reports.values())

@@ -70,7 +70,7 @@ class PastWaits:
         if judged.verb != Verb.SKIP or judged.reason not in WAITS:
             return judged
         if judged.reason == Reason.HANDOVER_PENDING:
-            return self._after_offer(gate, removal, judged.item.record or record, evidence)
+            return self._after_transfer(gate, removal, judged.item.record or record, evidence)
 
         is_timed = judged.reason == Reason.SOURCE_PENDING
         self.found[record.key].append(_source_wait(record, evidence) if is_timed else WAITS[judged.reason])
@@ -79,12 +79,12 @@ class PastWaits:
             return self._judge(gate, with_record(removal, confirmed), confirmed, evidence)
         return removal
 
-    def _after_offer(self, gate: Gate, removal: Decision, offered: Record, evidence: Evidence) -> Decision:
+    def _after_transfer(self, gate: Gate, removal: Decision, waiting: Record, evidence: Evidence) -> Decision:
         for seconds, end in _HANDOVERS.items():
             then = replace(evidence, now=evidence.now + timedelta(seconds=seconds))
-            if gate.judge(removal, offered, then).reason != Reason.HANDOVER_PENDING:
+            if gate.judge(removal, waiting, then).reason != Reason.HANDOVER_PENDING:
                 self.found[removal.key].append(Wait(f"unless another parent takes it over {end}", is_indefinite=False))
-                return self._judge(gate, removal, offered, then)
+                return self._judge(gate, removal, waiting, then)
         self.found[removal.key].append(WAITS[Reason.HANDOVER_PENDING])
         return replace(removal, verb=Verb.RELEASE, reason=Reason.HANDED_OVER)
 

@@ -36,7 +36,7 @@ from policy.ssa.payload import annotated, identity_only
 def actor_for(owner: Owner, decision: Decision | None = None) -> Actor | None:
     """The ServiceAccount to impersonate, or None if the controller uses its own permissions.
 
-    A write that inherits fields passes its `decision`, because an offer lifts the restriction of a local parent.
+    A write that inherits fields passes its `decision`, because a transfer lifts the restriction of a local parent.
     """
     return None if owner.itself else _actor(owner.account, owner.parent, restricted=is_restricted(owner, decision))
 

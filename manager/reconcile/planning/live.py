@@ -124,10 +124,12 @@ class LiveReader:
         holdings = live.holdings if live else ()
         return tuple([hold for hold in holdings if hold.manager != manager and may_exist(hold.manager, self.exists)])
 
-    async def creator(self, desired: Desired, holdings: tuple[Holding, ...], offered_by: tuple[str, ...] = ()) -> Holding | None:
-        """A related or an offering parent that has created an object. Both its label and its record must confirm that."""
+    async def creator(
+        self, desired: Desired, holdings: tuple[Holding, ...], transfer_from: tuple[str, ...] = ()
+    ) -> Holding | None:
+        """A related or a transferring parent that has created an object. Both its label and its record must confirm that."""
         for hold in holdings:
-            labelled = (hold.manager_prefix in self.related or hold.manager in offered_by) and hold.mark == "created"
+            labelled = (hold.manager_prefix in self.related or hold.manager in transfer_from) and hold.mark == "created"
             if labelled and await self.created_by(hold.parent, desired.key):
                 return hold
         return None

@@ -174,7 +174,7 @@ def _cached_item(
     is_cached, live = live_reader.cached(resource_of(target), key, record, fresh=key in request.fresh)
     if not is_cached or (live is not None and live.held_by(manager) is None):
         return None
-    if live is not None and len(live.holdings) > 1:  # another parent may offer it, or take precedence
+    if live is not None and len(live.holdings) > 1:  # another parent may transfer it, or take precedence
         return None
     return Item(key, target, live, record, namespace_terminating=live_reader.namespace_is_terminating(key))
 
@@ -221,8 +221,8 @@ async def _item(
         return item
     if target.is_own_item:  # as a creator, the parent would take the item for its own output, and drop it again
         return item
-    offered_by = item.offered_by if parent.traits.has_groups else ()  # an instance adopts the object of any other parent
-    creator = await live_reader.creator(target, possibly_joinable(item), offered_by)
+    transfer_from = item.transfer_from if parent.traits.has_groups else ()  # an instance adopts the object of any other parent
+    creator = await live_reader.creator(target, possibly_joinable(item), transfer_from)
     return item if creator is None else item.with_proof(Proof.JOINABLE, creator)
 
 

@@ -208,7 +208,7 @@ class Peers:
         if removal.verb == Verb.REMOVE:
             return True
         if not (owner.traits.native_status and other.traits.has_groups):
-            return False  # an instance neither offers nor inherits fields
+            return False  # an instance neither transfers nor inherits fields
         reader = self._plan_ctx.reader
         resource = await current_resource(reader, resource_of(removal.source))
         found = await read_metadata(reader, resource, removal.key, actor_for(owner))

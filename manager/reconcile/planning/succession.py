@@ -12,16 +12,16 @@ from policy.plan.ownership.selected_names import creators_to_check, with_creator
 from policy.ssa.ownership import Holding
 
 
-async def with_offer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
+async def with_transfer(plan_ctx: PlanContext, parent: Parent, item: Item) -> Item:
     """Mark an object that other parents keep until this one has inherited their fields."""
     if item.desired is None or not item.managed_by:
         return item
-    holders = await offering(plan_ctx, parent, item.key, item.managed_by)
-    return item.with_proof(Proof.OFFERS, *(hold for hold in item.managed_by if hold.manager in holders))
+    holders = await transferring(plan_ctx, parent, item.key, item.managed_by)
+    return item.with_proof(Proof.TRANSFERS, *(hold for hold in item.managed_by if hold.manager in holders))
 
 
-async def offering(plan_ctx: PlanContext, next_owner: Parent, key: Key, holdings: Iterable[Holding]) -> tuple[str, ...]:
-    """The holders whose inventories offer an object to this parent."""
+async def transferring(plan_ctx: PlanContext, next_owner: Parent, key: Key, holdings: Iterable[Holding]) -> tuple[str, ...]:
+    """The holders whose inventories transfer an object to this parent."""
     holders = []
     for hold in holdings:
         other = plan_ctx.parent_of(hold.parent)
@@ -30,7 +30,7 @@ async def offering(plan_ctx: PlanContext, next_owner: Parent, key: Key, holdings
         if next_owner.uid not in other.status.get("heirs", ()):
             continue
         record = (await plan_ctx.records_of(other)).get(key)
-        if record is not None and record.change is not None and next_owner.uid in record.change.heirs:
+        if record is not None and record.change is not None and next_owner.uid in record.change.next_parents:
             holders.append(hold.manager)
     return tuple(holders)
 

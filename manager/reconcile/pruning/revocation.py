@@ -83,8 +83,8 @@ async def revoke(
     failed = await _remove_people(ctx, state, owner, ending)
 
     # No event ends a handover, and none shows that another parent has stopped naming a person.
-    offered = (key for key, revocation in waiting.items() if revocation.reason == Reason.HANDOVER_PENDING)
-    return waiting | failed, Result({concerned[key].decision.source.unit: SHORT_WAIT for key in (*failed, *offered, *shared)})
+    transferred = (key for key, revocation in waiting.items() if revocation.reason == Reason.HANDOVER_PENDING)
+    return waiting | failed, Result({concerned[key].decision.source.unit: SHORT_WAIT for key in (*failed, *transferred, *shared)})
 
 
 async def judge_access(

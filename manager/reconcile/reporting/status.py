@@ -123,7 +123,7 @@ def report(status_input: StatusInput) -> Manifest:
         "orphanGroups": status_input.orphan_groups,
         "orphans": list(status_input.orphans),
         "renderFailures": _render_failures(status_input),
-        "heirs": heirs(status_input.records),
+        "heirs": next_parents(status_input.records),
     }
     status |= {name: value for name, value in optional.items() if value}
     if status_input.rollout is not None:
@@ -135,10 +135,10 @@ def _pruned_count(entry: Pruned) -> Manifest:
     return {"at": int(entry.at), "count": entry.count} | ({"data": entry.data} if entry.data else {})
 
 
-def heirs(records: Mapping[Key, Record]) -> list[str]:
-    """The value of `status.heirs`."""
+def next_parents(records: Mapping[Key, Record]) -> list[str]:
+    """The UIDs of the parents that may take over one of these targets. The status lists them as `heirs`."""
     waiting = indexed(records).with_reason(Reason.HANDOVER_PENDING)
-    return sorted({uid for record in waiting if record.change for uid in record.change.heirs})
+    return sorted({uid for record in waiting if record.change for uid in record.change.next_parents})
 
 
 def _headline(ready: Manifest, drift: Drift | None) -> str:

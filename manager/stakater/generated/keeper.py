@@ -19,7 +19,7 @@ from manager.common.pacing import gathered
 from manager.common.plan_memory import check_kept, keep
 from manager.kube.capabilities import CapabilityReader
 from manager.reconcile.planning.plan_context import PlanContext
-from manager.reconcile.planning.succession import offering
+from manager.reconcile.planning.succession import transferring
 from manager.reconcile.rendering.rendered import GeneratedValues
 from manager.reconcile.rendering.sources import Inputs
 from manager.render.documents import Document
@@ -185,8 +185,8 @@ class Keeper:
         if not any(live.values()):
             return replace(rendering, restores={}), live
 
-        offered = frozenset([key for key, manifest in live.items() if manifest and await self._is_offered(key, manifest)])
-        rule = LiveValues(self.inputs.parent, self.records, self.plan_ctx.exists, rendering, own.namespace, self.now, offered)
+        transferred = frozenset([key for key, manifest in live.items() if manifest and await self._is_transferred(key, manifest)])
+        rule = LiveValues(self.inputs.parent, self.records, self.plan_ctx.exists, rendering, own.namespace, self.now, transferred)
         if rendering.objects != own.stored:
             added_keys = AddedKeys(rule, own.stored, live, self.kept)
             rendering = replace(rendering, objects=await self._lane.run(added_keys.keep))
@@ -198,11 +198,11 @@ class Keeper:
             rendering = replace(rendering, previous_inputs="", previous_objects=())
         return replace(rendering, objects=objects, restores=restores), live
 
-    async def _is_offered(self, key: Key, live: Manifest) -> bool:
+    async def _is_transferred(self, key: Key, live: Manifest) -> bool:
         """Whether the object has other parents, and all of them hand it over to this instance."""
         parent = self.inputs.parent
         others = [hold for hold in observe(live).others(parent.manager) if may_exist(hold.manager, self.plan_ctx.exists)]
-        return bool(others) and len(await offering(self.plan_ctx, parent, key, others)) == len(others)
+        return bool(others) and len(await transferring(self.plan_ctx, parent, key, others)) == len(others)
 
 
 def _document(item: RenderedObject) -> Document:

@@ -16,7 +16,7 @@ from apis.record import SHARED, Record
 from apis.stakater.clustertemplateinstance import ADDS_SYSTEM_NAMESPACES
 from apis.values import value_class
 from manager.reconcile.rendering.rendered import MappedObject, RenderedInstance
-from manager.reconcile.reporting.status import StatusInput, condition, conditions, failed_to, heirs, line
+from manager.reconcile.reporting.status import StatusInput, condition, conditions, failed_to, line, next_parents
 from manager.stakater.generated.report import rendering_fields, warnings
 from policy.stakater.frozen import frozen_namespaces
 from policy.stakater.hashes import manifests_hash, mapping_hash
@@ -46,7 +46,7 @@ def report(standing: StatusInput) -> Manifest:
     status |= rendering_fields(standing.parent, rendered)
     if not needs_reference_check(standing.parent):
         status[REFERENCES_CHECKED] = True
-    if awaited := heirs(standing.records):
+    if awaited := next_parents(standing.records):
         status["heirs"] = awaited
     kept = v1_kept_for(standing.parent, next((made.template for made in rendered), None))
     return status if kept is None else status | {KEPT_FOR: kept}

@@ -7,7 +7,7 @@ from typing import Any
 from apis.meta import Manifest
 from apis.stakater.v2status import MATCHED_MAX
 from manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
-from manager.reconcile.reporting.status import heirs
+from manager.reconcile.reporting.status import next_parents
 from manager.reconcile.state import ParentState
 from manager.stakater.generated.report import rendering_fields, warnings
 from manager.stakater.v2.outputs import OutputValues
@@ -32,7 +32,7 @@ def build_status(
         "firstAppliedAt": before.get("firstAppliedAt") or (summary.now if summary.clean else None),
         "outputs": before.get("outputs"),
         "outputsObservedAt": before.get("outputsObservedAt"),
-        "heirs": heirs(state.records) or None,
+        "heirs": next_parents(state.records) or None,
         KEPT_FOR: v2_kept_for(state.parent, made.template if made is not None else None),
     }
     if made is not None:

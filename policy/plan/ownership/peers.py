@@ -18,8 +18,8 @@ class Proof(Enum):
     """What the inventory of another parent confirms. A user can forge managedFields, so they alone prove none of these."""
 
     JOINABLE = auto()
-    """It has created the object, and either offers it or has the same `Kind.sharing_group`. This parent may then join it."""
-    OFFERS = auto()
+    """It has created the object, and either transfers it or has the same `Kind.sharing_group`. This parent may then join it."""
+    TRANSFERS = auto()
     """It no longer wants the object, and waits until this parent has taken it over."""
     EVICTED = auto()
     """It belongs to the platform, and has taken the object from this parent."""

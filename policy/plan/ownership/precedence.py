@@ -19,9 +19,9 @@ from policy.ssa.payload import Desired
 
 
 def possibly_joinable(item: Item) -> tuple[Holding, ...]:
-    """The other parents whose object this one may join. The platform joins local parents only if they all offer it."""
+    """The other parents whose object this one may join. The platform joins local parents only if they all transfer it."""
     local = [hold for hold in item.managed_by if hold in item.lower]
-    if all(hold.manager in item.offered_by for hold in local):
+    if all(hold.manager in item.transfer_from for hold in local):
         return item.managed_by
     return tuple(hold for hold in item.managed_by if hold not in local)
 
@@ -83,7 +83,7 @@ def is_restricted(owner: Owner, decision: Decision | None) -> bool:
         return decision is not None and decision.item.desired is not None and bool(decision.item.protected_by)
     if decision is None or decision.item.protected_by:
         return True
-    return not any(hold.manager in decision.item.offered_by for hold in decision.item.higher)
+    return not any(hold.manager in decision.item.transfer_from for hold in decision.item.higher)
 
 
 def unless_outlasting(decision: Decision) -> Decision:
@@ -131,7 +131,7 @@ def overridden(item: Item, owner: Owner) -> list[str]:
 
 
 def _has_unchanged_conflict(item: Item) -> bool:
-    if item.record is None or item.desired is None or item.live is None or item.offered_by:
+    if item.record is None or item.desired is None or item.live is None or item.transfer_from:
         return False
     return ConflictBasis(item.record.seen).is_about(payload=item.desired.digest, version=item.live.version)
 

@@ -29,12 +29,12 @@ class Relation(Enum):
     JOINABLE = auto()
     """A parent of the same `Kind.sharing_group` has created the object. TenantResource and GlobalTenantResource share one.
 
-    The platform joins local parents only if they offer the object.
+    The platform joins local parents only if they transfer the object.
     """
-    OFFERED = auto()
+    TRANSFER = auto()
     """The parent that has created the object no longer wants it, and waits for this one."""
-    OFFERED_BY_LOCAL = auto()
-    """The same, if local parents offer the object to the platform."""
+    TRANSFER_FROM_LOCAL = auto()
+    """The same, if local parents transfer the object to the platform."""
     EXCLUDED = auto()
     """Another parent has created the object, and `selected_names.py` forbids sharing it."""
     OF_SELECTOR = auto()
@@ -65,9 +65,9 @@ def relation_of(item: Item, owner: Owner) -> Relation:
 
     is_local = bool(item.lower) and not item.kept_by
     if item.is_joinable and is_local:
-        return Relation.OFFERED_BY_LOCAL
+        return Relation.TRANSFER_FROM_LOCAL
     if item.is_joinable:
-        return Relation.OFFERED if item.offered_by else Relation.JOINABLE
+        return Relation.TRANSFER if item.transfer_from else Relation.JOINABLE
     if live.replications:
         return Relation.REPLICATED
     if is_local:

@@ -28,7 +28,7 @@ def may_inherit(decision: Decision, owner: Owner) -> bool:
     item = decision.item
     if item.live is None:
         return False
-    if item.offered_by or hooks_of(owner).inherits(decision, owner) or _overrides(decision, owner):
+    if item.transfer_from or hooks_of(owner).inherits(decision, owner) or _overrides(decision, owner):
         return True
     return decision.reason == Reason.TAKE_OVER or _completes(decision, owner) or _repeats(decision)
 
@@ -106,8 +106,8 @@ def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Field
     elif _repeats(decision):
         yield take_over.repeating()
 
-    if item.offered_by:
-        yield from_parents(found, item.desired, item.offered_by)
+    if item.transfer_from:
+        yield from_parents(found, item.desired, item.transfer_from)
     yield from hooks_of(owner).transfers(decision, owner, found)
     if decision.reason != Reason.TAKE_OVER and _overrides(decision, owner):
         yield from _overriding_transfers(decision, item.desired, owner, found)

@@ -132,7 +132,7 @@ def cycle_finding(place: str, source: Key) -> Finding:
 
 def is_detour(item: Item, manager: str) -> bool:
     """Whether another parent already copies the same original to this target. Two detours would feed each other."""
-    if item.desired is None or item.live is None or item.offered_by or item.live.held_by(manager) is not None:
+    if item.desired is None or item.live is None or item.transfer_from or item.live.held_by(manager) is not None:
         return False
     return any(hold.lineage in item.desired.lineage.siblings for hold in item.managed_by)
 

@@ -49,7 +49,7 @@ def to_apply(decision: Decision, owner: Owner, *, pinned: bool) -> Manifest:
     if live is None:
         return payload(desired, owner.parent, owner.account, created=decision.created, version="1", title=owner.title)
     takes = (desired.write_options.take and decision.verb == Verb.ADOPT) or decision.reason == Reason.TAKE_OVER
-    inherits = owner.predecessor or decision.item.offered_by or decision.has_inherited
+    inherits = owner.predecessor or decision.item.transfer_from or decision.has_inherited
     binding = desired.policy.condition or decision.may_be_restored or takes or inherits or desired.peers or decision.may_undo_edit
     joins = owner.temporary and decision.item.is_joinable
     version = live.version if pinned and (binding or joins) else ""

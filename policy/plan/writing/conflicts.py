@@ -15,16 +15,16 @@ def repeated_conflict(item: Item, desired: Desired, live: Live, *, created: bool
     record = item.record
     if record is None or record.reason not in TRIED or item.overrides:  # a permit begins and ends without a new version
         return None
-    if record.seen != conflict_basis(desired, live, item.offered_by):
+    if record.seen != conflict_basis(desired, live, item.transfer_from):
         return None
     return Decision(item, Verb.CONFLICT, record.reason, record.message, created=created)
 
 
-def conflict_basis(desired: Desired, live: Live, offered_by: tuple[str, ...] = ()) -> ConflictBasis:
+def conflict_basis(desired: Desired, live: Live, transfer_from: tuple[str, ...] = ()) -> ConflictBasis:
     """The state on which a Conflict was decided.
 
-    The Conflict remains until the object, the payload, `force`, a peer or an offer changes.
+    The Conflict remains until the object, the payload, `force`, a peer or a transfer changes.
     """
-    peers = digest_of([*desired.peers, *offered_by]) if desired.peers or offered_by else ""
-    forcing = "force" if desired.policy.force and not offered_by else peers
+    peers = digest_of([*desired.peers, *transfer_from]) if desired.peers or transfer_from else ""
+    forcing = "force" if desired.policy.force and not transfer_from else peers
     return ConflictBasis.of(payload=desired.digest, version=live.version, forcing=forcing)

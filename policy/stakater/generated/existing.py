@@ -76,7 +76,7 @@ class LiveValues:
     rendering: StoredRendering
     namespace: str
     now: datetime
-    offered: frozenset[Key] = frozenset()  # the objects that their parents hand over to this instance
+    transferred: frozenset[Key] = frozenset()  # the objects that their parents hand over to this instance
 
     def take(self, states: Sequence[tuple[Key, Manifest | None] | None]) -> Objects:
         """The rendered objects with the values that win. `states` has the live state of each object. Raises Blocked."""
@@ -115,7 +115,7 @@ class LiveValues:
     def _belongs_to_other(self, key: Key, live: Manifest) -> bool:
         record = self.records.get(key)
         created = record is not None and record.created and is_applied(live, record)
-        is_shared = key not in self.offered and self.has_other_parent(live)
+        is_shared = key not in self.transferred and self.has_other_parent(live)
         return not created and key.namespace == self.namespace and is_shared
 
     def _wins(self, key: Key, live: Manifest) -> bool:
@@ -123,7 +123,7 @@ class LiveValues:
         record = self.records.get(key)
         if is_applied(live, record):
             return restore_of(live) not in ("", self.rendering.restores.get(str(key)))
-        if key in self.offered:
+        if key in self.transferred:
             return True
         # Otherwise an instance could copy a value out of any namespace, by rendering an object with the right name.
         if key.namespace == self.namespace or text_at(live, "metadata", "annotations", INSTANCE_REF) == self._instance:

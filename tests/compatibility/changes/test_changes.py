@@ -37,7 +37,7 @@ def test_both_forms_of_inventory_have_changes_and_heirs(recording, tmp_path):
         changing = {key.name: record for key, record in records.items() if record.change}
         assert changing[f"{form}-new"].change.payload
         assert changing[f"{form}-old"].reason == "ReplacementPending"
-        assert changing[f"{form}-moved"].change.heirs == (stored[name(parent(f"{form}-heir"))]["metadata"]["uid"],)
+        assert changing[f"{form}-moved"].change.next_parents == (stored[name(parent(f"{form}-heir"))]["metadata"]["uid"],)
 
 
 def test_an_upgrade_changes_no_content(shared):

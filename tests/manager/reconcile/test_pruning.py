@@ -211,7 +211,7 @@ async def test_a_claimed_target_is_kept_and_checked_again(scene):
     result = await prune(scene.ctx, state, removal(scene), save_nothing, NO_APPLIES)
     assert (scene.cluster.sent, result.after[WHOLE]) == ([], SHORT_WAIT)
     kept = state.records[MAP.key]
-    assert (kept.reason, kept.change.heirs, kept.change.offered) == (Reason.HANDOVER_PENDING, (OTHER,), ENDED)
+    assert (kept.reason, kept.change.next_parents, kept.change.transfer_since) == (Reason.HANDOVER_PENDING, (OTHER,), ENDED)
 
 
 @pytest.mark.parametrize(("fields", "after"), [({}, None), (TENANT, SHORT_WAIT)])
@@ -393,7 +393,7 @@ async def test_a_failed_dry_run_delays_only_its_own_target(scene, shared):
     await prune(scene.ctx, state, plan, save_nothing, NO_APPLIES)
     assert scene.cluster.sent == [("delete", ACCOUNT, ME)]
     assert f"it is kept {'' if shared else 'for up to 30 s '}until a dry run" in state.records[MAP.key].message
-    assert not state.records[MAP.key].change.heirs
+    assert not state.records[MAP.key].change.next_parents
 
 
 @pytest.mark.parametrize(("applied", "claimed"), [({}, True), ({"f:data": {"f:theirs": {}}}, False)])

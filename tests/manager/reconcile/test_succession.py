@@ -10,7 +10,7 @@ from tests.support.build import ME, OTHER, hold, item, live, parent, record, wan
 from tests.support.pruning import MAP, NOW, permit
 from tests.support.removals import BROKEN, RemovalScene
 
-OFFERED = record(change=PendingChange(heirs=(ME,)))
+OFFERED = record(change=PendingChange(next_parents=(ME,)))
 FIRST = hold("first", kind="resourcepermit")
 
 
@@ -31,7 +31,7 @@ def scene(monkeypatch):
         pytest.param(MAP, ["third"], [OFFERED], False, id="not in the status"),
         pytest.param(MAP, [ME], [], False, id="not recorded"),
         pytest.param(MAP, [ME], [record()], False, id="not withdrawn"),
-        pytest.param(MAP, [ME], [record(change=PendingChange(heirs=("third",)))], False, id="offered to another parent"),
+        pytest.param(MAP, [ME], [record(change=PendingChange(next_parents=("third",)))], False, id="offered to another parent"),
     ],
 )
 async def test_a_target_is_offered_only_to_the_heir_that_its_record_names(scene, desired, heirs, records, offered):
@@ -41,7 +41,7 @@ async def test_a_target_is_offered_only_to_the_heir_that_its_record_names(scene,
     held = hold("deleted"), hold("sharing"), hold(OTHER)
     target = item(desired, live(*held), managed_by=held)
     found = await with_succession(scene.plan_ctx, parent(), target, NOW)
-    assert (found.managed_by, found.offered_by) == (held, (other.manager,) if offered else ())
+    assert (found.managed_by, found.transfer_from) == (held, (other.manager,) if offered else ())
 
 
 @pytest.mark.parametrize(

@@ -66,7 +66,7 @@ LIBRARY = replace(OWNER, manager=f"copyhold.dev/example.com/database/{OWNER.pare
 CHILD = replace(THEIRS, controller=OWNER.parent, foreign_reference=True)
 MERGED_CHILD = replace(CHILD, holdings=(replace(hold(mark="adopted"), manager=LIBRARY.manager),))
 
-OFFER = {"managed_by": (hold(OTHER),), "offered_by": (hold(OTHER).manager,)}
+OFFER = {"managed_by": (hold(OTHER),), "transfer_from": (hold(OTHER).manager,)}
 
 GUARD = replace(hold(OTHER), protects=True)
 GUARDED = {"managed_by": (GUARD,), "higher": (GUARD,)}
@@ -108,7 +108,7 @@ ROWS = [
         owner=INSTANCE,
     ),
     row(
-        item(WANT, live(TENANTS), proof=Proof.JOINABLE, offered_by=(TENANTS.manager,), **OF_TENANT),
+        item(WANT, live(TENANTS), proof=Proof.JOINABLE, transfer_from=(TENANTS.manager,), **OF_TENANT),
         Verb.ADOPT,
         Reason.TAKE_OVER,
         "a tenant may have added fields with other clients, which a takeover removes or names",
@@ -789,8 +789,8 @@ EXAMPLES = {
     Relation.EDITED: replace(item(None, MINE, record()), is_edited=True),
     Relation.RECLAIMED: item(None, replace(THEIRS, taken_from="x", appliers=(OWNER.manager,)), record(uid="", pending=True)),
     Relation.JOINABLE: item(None, live(hold(OTHER)), managed_by=(hold(OTHER),), proof=Proof.JOINABLE),
-    Relation.OFFERED: item(None, live(hold(OTHER)), proof=Proof.JOINABLE, **OFFER),
-    Relation.OFFERED_BY_LOCAL: item(None, live(TENANTS), proof=Proof.JOINABLE, offered_by=(TENANTS.manager,), **OF_TENANT),
+    Relation.TRANSFER: item(None, live(hold(OTHER)), proof=Proof.JOINABLE, **OFFER),
+    Relation.TRANSFER_FROM_LOCAL: item(None, live(TENANTS), proof=Proof.JOINABLE, transfer_from=(TENANTS.manager,), **OF_TENANT),
     Relation.EXCLUDED: item(None, live(hold(OTHER)), managed_by=(hold(OTHER),), proof=Proof.EXCLUDES),
     Relation.OF_SELECTOR: item(None, live(hold(OTHER)), managed_by=(hold(OTHER),), proof=Proof.YIELDS),
     Relation.OF_LOCAL: item(None, live(TENANTS), **OF_TENANT),

@@ -103,7 +103,7 @@ def under(above, desired=WANT, *own, known=None, **facts):
         pytest.param(under(OPEN, proof=Proof.JOINABLE), Reason.CHANGED, id="no protection"),
         pytest.param(under(ADOPTING, NAMESPACE), Reason.FOREIGN, id="an adopted Namespace"),
         pytest.param(under(GUARD, NAMESPACE), Reason.PROTECTED, id="a created Namespace"),
-        pytest.param(under(GUARD, proof=Proof.JOINABLE, offered_by=(GUARD.manager,)), Reason.HANDED_OVER, id="an offer"),
+        pytest.param(under(GUARD, proof=Proof.JOINABLE, transfer_from=(GUARD.manager,)), Reason.HANDED_OVER, id="an offer"),
         pytest.param(under(GUARD, condition=False), Reason.CONDITION_NOT_MET, id="a false condition"),
         pytest.param(under(GUARD, namespace_terminating=True), Reason.TERMINATING, id="a deleted namespace"),
         pytest.param(under(ADOPTING, WANT, hold(), known=record()), Reason.UNCHANGED, id="its own object"),
@@ -154,11 +154,11 @@ def test_neither_force_nor_an_agreement_takes_a_field_of_the_platform(force, exp
         pytest.param(replace(LOCAL, temporary=True), under(FIELDS), True, id="the apply of a permit"),
         pytest.param(LOCAL, None, True, id="a local parent"),
         pytest.param(LOCAL, item(WANT, live(hold())), True, id="no other parent is known"),
-        pytest.param(LOCAL, item(WANT, live(TENANTS), offered_by=(TENANTS.manager,)), True, id="an offer of an equal"),
-        pytest.param(LOCAL, under(GUARD, offered_by=(GUARD.manager,)), False, id="an offer of the platform"),
+        pytest.param(LOCAL, item(WANT, live(TENANTS), transfer_from=(TENANTS.manager,)), True, id="an offer of an equal"),
+        pytest.param(LOCAL, under(GUARD, transfer_from=(GUARD.manager,)), False, id="an offer of the platform"),
         pytest.param(
             LOCAL,
-            under(GUARD, offered_by=(GUARD.manager,), higher=(GUARD, replace(FIELDS, manager="copyhold.dev/x/third"))),
+            under(GUARD, transfer_from=(GUARD.manager,), higher=(GUARD, replace(FIELDS, manager="copyhold.dev/x/third"))),
             True,
             id="a second guard offers nothing",
         ),
@@ -175,9 +175,9 @@ def over(desired, known=None, mine=None, **facts):
 
 def test_the_platform_joins_local_parents_only_if_they_all_offer_the_object():
     second = hold("second", kind="tenantresource")
-    given = over(WANT, managed_by=(TENANTS, second, GUARD), lower=(TENANTS, second), offered_by=(TENANTS.manager,))
+    given = over(WANT, managed_by=(TENANTS, second, GUARD), lower=(TENANTS, second), transfer_from=(TENANTS.manager,))
     assert possibly_joinable(given) == (GUARD,)
-    assert possibly_joinable(given.with_proof(Proof.OFFERS, TENANTS, second)) == given.managed_by
+    assert possibly_joinable(given.with_proof(Proof.TRANSFERS, TENANTS, second)) == given.managed_by
 
 
 @pytest.mark.parametrize(

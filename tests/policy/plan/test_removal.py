@@ -41,7 +41,7 @@ NONE, POSSIBLE, PATTERN, EXACT = Mention
 
 def verdict(target, *failed, owner=OWNER, **facts):
     """The reason for a target that the plan number 5 has withdrawn."""
-    withdrawn = record(target, change=PendingChange(5, offered="2026-01-01T00:00:00Z"))
+    withdrawn = record(target, change=PendingChange(5, transfer_since="2026-01-01T00:00:00Z"))
     known = {"records": index(*failed), "now": NOW, "units": {"solar-dev", "other"}, "has_left": lambda _: False}
     return after_gates(Plan(owner, (decide(item(None, live(hold()), withdrawn), owner),)), **known | facts).reason
 
@@ -246,7 +246,7 @@ def test_a_target_with_a_desired_or_recorded_orphan_is_not_recreated(desired, re
 
 
 VOLUME = want("data", kind="PersistentVolumeClaim")
-LONG_OFFERED = PendingChange(5, offered="2000-01-01T00:00:00Z")
+LONG_OFFERED = PendingChange(5, transfer_since="2000-01-01T00:00:00Z")
 
 
 @pytest.mark.parametrize(("seconds", "verb"), [(119, Verb.SKIP), (120, Verb.REMOVE)])

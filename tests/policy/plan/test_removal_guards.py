@@ -239,7 +239,7 @@ def test_a_restored_target_without_a_title_is_pruned_only_if_a_predecessor_wrote
     [("Secret", False, Verb.REMOVE), ("PersistentVolumeClaim", False, Verb.SKIP), ("PersistentVolumeClaim", True, Verb.ORPHAN)],
 )
 def test_only_data_waits_without_a_limit_for_a_failing_dry_run(kind, blocks, verb):
-    offered = record(want(kind=kind), change=PendingChange(1, offered="2000-01-01T00:00:00Z"))
+    offered = record(want(kind=kind), change=PendingChange(1, transfer_since="2000-01-01T00:00:00Z"))
     claims = {offered.key: [Claim(OTHER, "", tenant=True, permitted=None)]}
     assert judged(offered, records=index(offered), claims=claims, blocks_namespace=blocks).verb == verb
 

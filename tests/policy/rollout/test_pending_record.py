@@ -10,6 +10,8 @@ EARLIER = "2026-01-01T00:00:00Z"
 
 
 def test_a_target_that_is_wanted_again_loses_its_confirmation_and_its_waits():
-    withdrawn = record(change=PendingChange(1, heirs=("other",), offered=EARLIER, confirmed="PruneBlocked", missing=EARLIER))
+    withdrawn = record(
+        change=PendingChange(1, next_parents=("other",), transfer_since=EARLIER, confirmed="PruneBlocked", missing=EARLIER)
+    )
     decision = Decision(Item(withdrawn.key, want(), None, withdrawn), Verb.APPLY, Reason.CHANGED)
     assert pending_record(decision, OWNER, restored=False).change == PendingChange(1)

@@ -14,4 +14,4 @@ def binding(*people, name="team", **fields):
     return want(name, kind="RoleBinding", api=f"{RBAC}/v1", body={"subjects": [person._asdict() for person in people]}, **fields)
 
 
-OLD = record(binding(), change=PendingChange(5, offered=ENDED))
+OLD = record(binding(), change=PendingChange(5, transfer_since=ENDED))
