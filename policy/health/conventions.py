@@ -182,8 +182,7 @@ def _meaning(condition: Manifest, conditions: Mapping[str, Manifest], live: Mani
         paused = type_ != "Ready" and reason.endswith("Paused")
         delegates = type_ == "Valid" and _mapping(live, "spec").get("includes")  # another team may create those objects later
         undecided = not truth or (ready and truth != "False")
-        excused = paused or delegates
-        return None if undecided or excused else WAIT
+        return None if undecided or paused or delegates else WAIT
 
     overruled = "Ready" in conditions or _is_true(conditions, "Available")
     return None if overruled else _meaning_of_aspect(type_, truth)

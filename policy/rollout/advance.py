@@ -305,7 +305,7 @@ def _complete(progress: Progress) -> Progress:
     return Progress(
         position=Position(wave=progress.position.wave),
         health=replace(progress.health.timing(()), recovering=frozenset()),
-        digests=replace(progress.digests, changing=frozenset(), settled=progress.digests.groups, rosters=frozenset()),
+        digests=replace(progress.digests, changing=frozenset(), unchanged=progress.digests.groups, unit_baselines=frozenset()),
         handled=replace(progress.handled, promoted_stages=frozenset()),
         history=progress.history,
     )

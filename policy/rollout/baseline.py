@@ -1,7 +1,7 @@
 """Recognises a revert: the waiting targets of a unit return to their payloads after the last completed rollout.
 
-During a rollout, `Record.baseline` has the digest of that payload. A pruned target has no record, so the status stores a *roster*
-for each unit that loses a target: one digest of all its baselines.
+During a rollout, `Record.baseline` has the digest of that payload. A pruned target has no record, so the status stores a
+*unit baseline* for each unit that loses a target: one digest of all its baselines.
 """
 
 from collections.abc import Iterable, Mapping, Set
@@ -38,14 +38,14 @@ def has_changed(record: Record) -> bool:
     return record.change is not None or record.baseline not in (record.payload, UNKNOWN)
 
 
-def with_rosters(rosters: frozenset[str], units: Iterable[str], records: RecordIndex) -> frozenset[str]:
-    """Add the rosters of these units. A unit keeps its first one, which is from before any removal."""
-    known = _tags(rosters)
+def with_unit_baselines(unit_baselines: frozenset[str], units: Iterable[str], records: RecordIndex) -> frozenset[str]:
+    """Add the baselines of these units. A unit keeps its first one, which is from before any removal."""
+    known = _tags(unit_baselines)
     baselines = {unit: _baselines(unit, records) for unit in units if _tag(unit) not in known}
-    return rosters.union(_roster(unit, payloads) for unit, payloads in baselines.items() if payloads)
+    return unit_baselines.union(_unit_baseline(unit, payloads) for unit, payloads in baselines.items() if payloads)
 
 
-def returns(unit: str, wanted: Mapping[Key, str], records: RecordIndex, rosters: Set[str]) -> bool:
+def returns(unit: str, wanted: Mapping[Key, str], records: RecordIndex, unit_baselines: Set[str]) -> bool:
     """Whether the waiting targets of a unit all return to their baselines. `wanted` has the digests of their payloads."""
     baselines = _baselines(unit, records)
     recreated = {}
@@ -58,27 +58,29 @@ def returns(unit: str, wanted: Mapping[Key, str], records: RecordIndex, rosters:
             recreated[key] = payload
 
     if recreated:
-        return _roster(unit, baselines | recreated) in rosters
+        return _unit_baseline(unit, baselines | recreated) in unit_baselines
     return bool(baselines) or unit == SHARED  # a unit that has joined has nothing to return to
 
 
-def newcomers(units: Iterable[str], records: RecordIndex, rosters: Set[str]) -> set[str]:
+def newcomers(units: Iterable[str], records: RecordIndex, unit_baselines: Set[str]) -> set[str]:
     """Those of the units that have got their first targets during the rollout."""
-    with_roster = _tags(rosters)
+    stored_units = _tags(unit_baselines)
     return {
-        unit for unit in units if not _baselines(unit, records) and _payloads(unit, records) and _tag(unit) not in with_roster
+        unit for unit in units if not _baselines(unit, records) and _payloads(unit, records) and _tag(unit) not in stored_units
     }
 
 
-def all_return(units: Iterable[str], wanted: Mapping[str, Mapping[Key, str]], records: RecordIndex, rosters: Set[str]) -> bool:
+def all_return(
+    units: Iterable[str], wanted: Mapping[str, Mapping[Key, str]], records: RecordIndex, unit_baselines: Set[str]
+) -> bool:
     """Whether these units have exactly their baselines once the waiting targets are written."""
-    with_roster = _tags(rosters)
+    stored_units = _tags(unit_baselines)
     for unit in units:
         baselines = _baselines(unit, records)
         after = {**_payloads(unit, records), **wanted.get(unit, {})}
         compared = {key: payload for key, payload in after.items() if payload != ABSENT and baselines.get(key) != UNKNOWN}
-        expected = rosters if _tag(unit) in with_roster else {_roster(unit, baselines)}
-        if _roster(unit, compared) not in expected:
+        expected = unit_baselines if _tag(unit) in stored_units else {_unit_baseline(unit, baselines)}
+        if _unit_baseline(unit, compared) not in expected:
             return False
     return True
 
@@ -88,19 +90,19 @@ def _payloads(unit: str, records: RecordIndex) -> dict[Key, str]:
     return {each.key: each.payload for each in found if each.payload and not each.gone and each.policy.rollout is Pace.WAVES}
 
 
-def _tags(rosters: Set[str]) -> set[str]:
-    return {roster.partition("/")[0] for roster in rosters}
+def _tags(unit_baselines: Set[str]) -> set[str]:
+    return {entry.partition("/")[0] for entry in unit_baselines}
 
 
 def _baselines(unit: str, records: RecordIndex) -> dict[Key, str]:
     return {key: baseline for key in records.of((unit,)) if (baseline := records[key].baseline)}
 
 
-def _roster(unit: str, baselines: Mapping[Key, str]) -> str:
+def _unit_baseline(unit: str, baselines: Mapping[Key, str]) -> str:
     known = sorted([*key, baseline] for key, baseline in baselines.items() if baseline != UNKNOWN)
     return f"{_tag(unit)}/{digest_of(known)}"
 
 
 def _tag(unit: str) -> str:
-    """Shorter than most names. After a collision, one unit lacks its roster and waits for its wave."""
+    """Shorter than most names. After a collision, one unit lacks its baseline and waits for its wave."""
     return digest_of(unit)[:8]

@@ -185,7 +185,9 @@ class Findings:
         for unit, key, payload in chain.from_iterable(self._payloads.get(path, ()) for path in groups):
             wanted[unit][key] = payload
 
-        reverted = {unit for unit, payloads in wanted.items() if returns(unit, payloads, self._records, before.digests.rosters)}
+        reverted = {
+            unit for unit, payloads in wanted.items() if returns(unit, payloads, self._records, before.digests.unit_baselines)
+        }
         if SHARED in wanted and SHARED not in reverted:
             return frozenset()
         unknown = {unit for unit, group in self.problems if group in groups}
@@ -195,10 +197,10 @@ class Findings:
 
     def _followers(self, before: Progress, wanted: Mapping[str, Mapping[Key, str]]) -> set[str]:
         """A newcomer has no baselines. It follows if all other units return to theirs, and they render each of its groups."""
-        rosters = before.digests.rosters
-        new = newcomers(self.fleet.units, self._records, rosters)
+        unit_baselines = before.digests.unit_baselines
+        new = newcomers(self.fleet.units, self._records, unit_baselines)
         others = self.fleet.units - new - before.backlog.joined
-        if not (new and others and all_return(others, wanted, self._records, rosters)):
+        if not (new and others and all_return(others, wanted, self._records, unit_baselines)):
             return set()
         proven = {"", *(target.group for target in self._targets_of(others))}  # a withdrawn target has no group
         return {unit for unit in new if all(target.group in proven for target in self._targets_of([unit]))}
@@ -206,7 +208,7 @@ class Findings:
     def _is_changing(self, path: str, before: Progress) -> bool:
         """Whether some unit may not have received this version of a group."""
         digest = self._groups[path]
-        if digest in before.digests.settled:
+        if digest in before.digests.unchanged:
             return False
         if digest in before.digests.changing:
             return True
@@ -229,7 +231,7 @@ class Findings:
 
     def changing(self, progress: Progress) -> frozenset[str]:
         """The groups that the rollout changes."""
-        return frozenset(path for path, digest in self._groups.items() if digest not in progress.digests.settled)
+        return frozenset(path for path, digest in self._groups.items() if digest not in progress.digests.unchanged)
 
     def is_immediate(self, group: str) -> bool:
         """Whether this group has `policy.rollout: Immediate`."""

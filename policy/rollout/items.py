@@ -26,7 +26,7 @@ def tag(name: object) -> str:
 
 
 def ignore_list(failures: Collection[tuple[str, str | Key]]) -> frozenset[str]:
-    """`Items.excused` for these units, and their failing parts, targets and groups."""
+    """`Items.ignore_list` for these units, and their failing parts, targets and groups."""
     parts = [str(name) for _, name in failures if is_part(str(name))]
     room = max(MAX_DIGESTS // 2, MAX_DIGESTS - len(parts))
     others = _in_turns(((unit, str(name)) for unit, name in failures if not is_part(str(name))), room)

@@ -1,4 +1,4 @@
-"""The parts of a rollout's `Progress`. `apis.copyhold.rollout.RolloutStatus` describes each field under the same name."""
+"""The parts of a rollout's `Progress`. `apis.copyhold.rollout.RolloutStatus` describes each field under its stored name."""
 
 from collections.abc import Container, Mapping
 from dataclasses import field, fields, replace
@@ -76,22 +76,22 @@ class Digests:
     revision: str = ""
     rendered: str = ""
     declared: str = ""
-    changing: frozenset[str] = frozenset()
-    settled: frozenset[str] = frozenset()
+    changing: frozenset[str] = frozenset()  # the groups that the rollout changes
+    unchanged: frozenset[str] = frozenset()  # the other groups that follow the waves
     sources: frozenset[str] = frozenset()
-    rosters: frozenset[str] = frozenset()
+    unit_baselines: frozenset[str] = frozenset()  # of the units that lose a target (`baseline.py`)
 
     @property
     def groups(self) -> frozenset[str]:
         """The digests of all groups that follow the waves."""
-        return self.changing | self.settled
+        return self.changing | self.unchanged
 
 
 @value_class
 class Items:
     """Keeps the items of `forEach` from starting or halting a rollout (see `item_sources.py` and `items.py`)."""
 
-    excused: frozenset[str] = frozenset()  # the ignore list
+    ignore_list: frozenset[str] = frozenset()  # the items, targets and groups whose failure halts nothing
     item_sources: frozenset[str] = frozenset()
     item_revisions: frozenset[str] = frozenset()
 
@@ -132,6 +132,9 @@ class HistoryEntry:
 
 T = TypeVar("T")
 
+_STORED_AS = {"unchanged": "settled", "unit_baselines": "rosters", "ignore_list": "excused"}
+"""The fields whose key in the status is not their own name."""
+
 _TIMERS = ("unhealthy", "unstable", "recovered")
 
 
@@ -147,7 +150,7 @@ def stored_part(part: object) -> Manifest:
 
 
 def _status_keys(part: type) -> dict[str, str]:
-    return {member.name: to_camel(member.name) for member in fields(part)}
+    return {member.name: _STORED_AS.get(member.name) or to_camel(member.name) for member in fields(part)}
 
 
 _KEYS: dict[type, dict[str, str]] = {

@@ -94,7 +94,7 @@ def _with_revision(progress: Progress, found: Revision, *, superseded: bool) -> 
         revision=found.digest,
         declared=found.declared,
         changing=found.changing,
-        settled=found.groups - found.changing,
+        unchanged=found.groups - found.changing,
     )
     backlog = replace(progress.backlog, superseded=superseded)
     halt = progress.halt and progress.halt.within(found.rendered)

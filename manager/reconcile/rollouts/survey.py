@@ -39,7 +39,7 @@ class Survey(Findings):
 
     def __init__(self, intent: Intent, spec: Rollout, items: Items, previous: "Survey | None" = None) -> None:
         super().__init__(intent, spec)
-        self._ignored = items.excused
+        self._ignored = items.ignore_list
         self._earlier_items = previous._item_digests if previous else None  # of the same rollout and spec
         self._item_digests: dict[tuple[str, str], str] = {}
         self._testing_parts: set[str] = set()
@@ -126,7 +126,7 @@ class Survey(Findings):
         self._ignored = with_edited(self._ignored, self._item_digests, proposal.item_digests)
 
     def ignore_list_for(self, problems: Collection[UnitProblem], records: RecordIndex) -> frozenset[str]:
-        """`Items.excused` for the failures between two rollouts."""
+        """`Items.ignore_list` for the failures between two rollouts."""
         in_waves = [problem for problem in problems if not self.is_immediate(problem.group.path)]
         broken = failing_units(in_waves, filter(is_broken, records.failed.values()))
         return ignore_list([*failing_objects(problems, records), *ignorable(broken, self.fleet.members.values())])

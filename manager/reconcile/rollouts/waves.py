@@ -26,7 +26,7 @@ from policy.plan.decide import Decision
 from policy.plan.order import Plan
 from policy.plan.ownership.restore import is_restored
 from policy.rollout.advance import Evidence, advance, next_check, passes, time_left, with_joined
-from policy.rollout.baseline import with_baseline, with_rosters, without_baseline
+from policy.rollout.baseline import with_baseline, with_unit_baselines, without_baseline
 from policy.rollout.blocked import AccessWaves
 from policy.rollout.history import with_cause, with_result
 from policy.rollout.items import ignore_list, is_on_ignore_list
@@ -83,13 +83,13 @@ class Waves:
         continued = None
         problems = list(state.last_plan.all_problems())
         if stored.phase is Phase.COMPLETE:
-            stored = _with_ignore_list(stored, stored.items.excused or ignore_list(failing_objects(problems, state.records)))
+            stored = _with_ignore_list(stored, stored.items.ignore_list or ignore_list(failing_objects(problems, state.records)))
         elif previous and previous.is_of(intent):
             continued = previous
         elif previous:
             # The spec was edited during the rollout. Items that work again leave the ignore list, so that they can halt it.
             failing = failing_objects(problems, state.records) + failing_units(problems, state.records.failed.values())
-            still_failing = [(unit, name) for unit, name in failing if is_on_ignore_list(stored.items.excused, name)]
+            still_failing = [(unit, name) for unit, name in failing if is_on_ignore_list(stored.items.ignore_list, name)]
             stored = _with_ignore_list(stored, ignore_list(still_failing))
         self._fresh = self._fresh or not stored.digests.revision
         survey = await self._survey(intent, intent.rollout, self.reads, stored, continued)
@@ -114,8 +114,10 @@ class Waves:
         progress = survey.with_halt(progress, state.records, survey.problems)  # release 0.2.0 stored only the phase
         progress = with_cause(stored, progress, survey.sources, state.parent.generation, self._ctx.clock.now())
         await self._update_baselines(stored, progress)
-        rosters = with_rosters(progress.digests.rosters, {record.unit for record in withdrawn}, state.records)
-        progress = replace(progress, digests=replace(progress.digests, rosters=rosters), items=survey.items)
+        unit_baselines = with_unit_baselines(
+            progress.digests.unit_baselines, {record.unit for record in withdrawn}, state.records
+        )
+        progress = replace(progress, digests=replace(progress.digests, unit_baselines=unit_baselines), items=survey.items)
         if is_starving(progress, self._requests):
             survey.kept = {source: self.reads[source] for source in survey.shared_sources}
         state.rollout = RolloutState(progress, survey)
@@ -361,7 +363,7 @@ def _failed_before(rollout: RolloutState, failure: Record | UnitProblem) -> bool
 
 
 def _with_ignore_list(progress: Progress, ignored: frozenset[str]) -> Progress:
-    return replace(progress, items=replace(progress.items, excused=ignored))
+    return replace(progress, items=replace(progress.items, ignore_list=ignored))
 
 
 def progress_of(state: ParentState) -> Progress | None:

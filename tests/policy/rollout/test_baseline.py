@@ -8,7 +8,7 @@ from apis.intent import Pace, Policy
 from apis.meta import Ref
 from apis.record import Record
 from policy.record_index import RecordIndex
-from policy.rollout.baseline import ABSENT, returns, with_baseline, with_rosters
+from policy.rollout.baseline import ABSENT, returns, with_baseline, with_unit_baselines
 
 
 def record(name, payload="1", **fields):
@@ -42,12 +42,12 @@ def index(*records):
 def test_every_waiting_target_must_return_to_its_baseline(wanted, expected):
     same, changed, pruned, later = (with_baseline(record(name)) for name in ("same", "changed", "pruned", "pruned later"))
     token = with_baseline(record("token", policy=Policy(rollout=Pace.IMMEDIATE)))
-    rosters = with_rosters(frozenset(), "a", index(same, changed, token, pruned, later))
-    rosters = with_rosters(rosters, "a", index(same, changed, token, later))
-    assert len(rosters) == 1
+    unit_baselines = with_unit_baselines(frozenset(), "a", index(same, changed, token, pruned, later))
+    unit_baselines = with_unit_baselines(unit_baselines, "a", index(same, changed, token, later))
+    assert len(unit_baselines) == 1
 
     records = index(same, replace(changed, payload="2"), replace(token, payload="2"), record("added"))
-    assert returns("a", {record(name).key: payload for name, payload in wanted.items()}, records, rosters) is expected
+    assert returns("a", {record(name).key: payload for name, payload in wanted.items()}, records, unit_baselines) is expected
 
 
 def test_a_removal_is_no_revert_without_baselines():
