@@ -103,13 +103,11 @@ class Triggers:
             # A new entry of `status.heirs` may have changed since it was rendered, and no event has queued this parent for
             # that change.
             new = before is None or before.status.get("heirs") != next_parents
-            self._queue_heirs(after)
+            self._queue_next_parents(after)
             if new:
                 self.queue.add(after.uid)
-        if (
-            before is not None and before.status.get("heirs") != next_parents
-        ):  # it may have deleted a target that they could not apply
-            self._queue_heirs(before)
+        if before is not None and before.status.get("heirs") != next_parents:
+            self._queue_next_parents(before)  # it may have deleted a target that they could not apply
 
         if before is None or any(test(before) != test(after) for test in (is_ready, satisfies_dependents)):
             self._queue_dependents(after)
@@ -126,7 +124,7 @@ class Triggers:
                 if record is not None and record.reason == Reason.OVERRIDDEN:
                     self.queue.add(hold.parent, None if record.unit == SHARED else {record.part})
 
-    def _queue_heirs(self, parent: Parent) -> None:
+    def _queue_next_parents(self, parent: Parent) -> None:
         for uid in parent.status.get("heirs") or ():
             self.queue.add(uid)
 
@@ -136,7 +134,7 @@ class Triggers:
         self.parent_changed(parent.ref.key)
         self._queue_dependents(parent)
         self._queue_awaiting(parent)
-        self._queue_heirs(parent)
+        self._queue_next_parents(parent)
         self._queue_templates(self.cache.named(parent))
 
     def _queue_templates(self, named: frozenset[Key]) -> None:

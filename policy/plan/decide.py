@@ -54,22 +54,22 @@ class Row(NamedTuple):
 
 # fmt: off
 TABLE: Mapping[Relation, Row] = {
-    #                              Owner              Merge            TakeOver           condition false  unwanted
-    Relation.ABSENT:           Row(create,            create,          create,            skip,            forget),
-    Relation.CREATED:          Row(update,            update,          update_or_evict,   update_metadata, delete),
-    Relation.SHARED:           Row(update,            update,          update_or_evict,   update_metadata, release),
-    Relation.ADOPTED:          Row(update,            update,          take_over,         update_metadata, release),
-    Relation.EDITED:           Row(refuse_edited,     refuse_edited,   refuse_edited,     refuse_edited,   delete),
-    Relation.RECLAIMED:        Row(take_over,         take_over,       take_over,         skip,            forget),
-    Relation.JOINABLE:         Row(update,            update,          update,            skip,            forget),
-    Relation.TRANSFER:          Row(update,            update,          update,            join_metadata,   forget),
+    #                                 Owner              Merge            TakeOver           condition false  unwanted
+    Relation.ABSENT:              Row(create,            create,          create,            skip,            forget),
+    Relation.CREATED:             Row(update,            update,          update_or_evict,   update_metadata, delete),
+    Relation.SHARED:              Row(update,            update,          update_or_evict,   update_metadata, release),
+    Relation.ADOPTED:             Row(update,            update,          take_over,         update_metadata, release),
+    Relation.EDITED:              Row(refuse_edited,     refuse_edited,   refuse_edited,     refuse_edited,   delete),
+    Relation.RECLAIMED:           Row(take_over,         take_over,       take_over,         skip,            forget),
+    Relation.JOINABLE:            Row(update,            update,          update,            skip,            forget),
+    Relation.TRANSFER:            Row(update,            update,          update,            join_metadata,   forget),
     Relation.TRANSFER_FROM_LOCAL: Row(take_over,         take_over,       take_over,         join_metadata,   forget),
-    Relation.EXCLUDED:         Row(refuse_selected,   refuse_selected, refuse_selected,   skip,            forget),
-    Relation.OF_SELECTOR:      Row(take_over,         adopt,           take_over,         skip,            forget),
-    Relation.OF_LOCAL:         Row(refuse_local,      adopt,           take_over,         skip,            forget),
-    Relation.OF_OTHER:         Row(refuse,            adopt,           refuse_takeover,   skip,            forget),
-    Relation.REPLICATED:       Row(refuse_replicated, adopt,           refuse_replicated, skip,            forget),
-    Relation.UNMANAGED:        Row(refuse,            adopt,           take_over,         skip,            forget),
+    Relation.EXCLUDED:            Row(refuse_selected,   refuse_selected, refuse_selected,   skip,            forget),
+    Relation.OF_SELECTOR:         Row(take_over,         adopt,           take_over,         skip,            forget),
+    Relation.OF_LOCAL:            Row(refuse_local,      adopt,           take_over,         skip,            forget),
+    Relation.OF_OTHER:            Row(refuse,            adopt,           refuse_takeover,   skip,            forget),
+    Relation.REPLICATED:          Row(refuse_replicated, adopt,           refuse_replicated, skip,            forget),
+    Relation.UNMANAGED:           Row(refuse,            adopt,           take_over,         skip,            forget),
 }
 # fmt: on
 

@@ -13,7 +13,7 @@ from policy.ssa.writers import fixed, is_parent, without_marks
 
 
 def from_parents(found: Manifest, desired: Desired, holders: Collection[str]) -> Transfer:
-    """The transfer from the parents that transfer an object. They keep their labels and annotations, and so remain its parents."""
+    """The transfer from the previous parents of an object. They keep their labels and annotations, and so remain its parents."""
 
     def passing(entry: Manifest) -> Fields:
         holder = next((holder for holder in holders if is_own(entry, holder)), "")
