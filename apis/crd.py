@@ -5,7 +5,7 @@ from copy import deepcopy
 from functools import cache
 from typing import Any, TypeAlias
 
-from apis.kind import UNOBSERVED, Column, Kind
+from apis.kind_definition import UNOBSERVED, Column, Kind
 from apis.meta import Manifest, Model
 
 Schema: TypeAlias = dict[str, Any]

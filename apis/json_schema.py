@@ -1,7 +1,7 @@
 """Converts the CRD of a kind to a JSON Schema, for editors and kubeconform."""
 
 from apis.crd import crd
-from apis.kind import Kind
+from apis.kind_definition import Kind
 from apis.meta import Manifest
 
 _TEXT = {"type": "string"}

@@ -12,7 +12,7 @@ from typing import Any
 from apis.instance_keys import OUTPUT_FINALIZER
 from apis.instance_keys import V2 as V2
 from apis.intent import Family
-from apis.kind import Column, Kind
+from apis.kind_definition import Column, Kind
 from apis.meta import Manifest, Model, Ref, text_at
 from apis.values import value_class
 

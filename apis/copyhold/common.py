@@ -9,7 +9,7 @@ from apis.copyhold.duration import GoDuration, seconds
 from apis.copyhold.group import ResourceGroup
 from apis.copyhold.rollout import RolloutSpec
 from apis.intent import Identity, Intent, Scope
-from apis.kind import AGE, MESSAGE, Column, condition_column
+from apis.kind_definition import AGE, MESSAGE, Column, condition_column
 from apis.patterns import DNS_LABEL, DNS_SUBDOMAIN
 from apis.rule import Rule, Ruled
 

@@ -8,7 +8,7 @@ from apis.copyhold import VERSION
 from apis.copyhold.globaltenantresource import Account
 from apis.copyhold.labels import LabelSelector
 from apis.copyhold.permittemplate import COLUMNS, PermitTemplateSpec, PermitTemplateStatus
-from apis.kind import Kind
+from apis.kind_definition import Kind
 from apis.meta import GROUP
 from apis.rule import Ruled
 

@@ -7,7 +7,7 @@ from apis.copyhold.common import COLUMNS, SHARING_GROUP, CommonSpec, NamespaceNa
 from apis.copyhold.labels import LabelSelector, to_selector
 from apis.copyhold.status import GlobalResourceStatus
 from apis.intent import Identity, Intent, Scope, ScopeKind
-from apis.kind import Kind
+from apis.kind_definition import Kind
 from apis.meta import ACCOUNTS_NAMESPACE, GROUP, Manifest
 from apis.rule import Rule, Ruled
 

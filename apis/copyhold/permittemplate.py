@@ -12,7 +12,7 @@ from apis.copyhold.query import Context
 from apis.copyhold.status import Status
 from apis.copyhold.subject import SubjectKind
 from apis.intent import Creation, Engine, Pace
-from apis.kind import AGE, MESSAGE, Column, condition_column
+from apis.kind_definition import AGE, MESSAGE, Column, condition_column
 from apis.rule import Rule, Ruled
 
 COLUMNS = (

@@ -11,7 +11,7 @@ from apis.copyhold.permitstatus import PermitActor, PermitStatus, RenderedGroup,
 from apis.copyhold.permittemplate import Length
 from apis.intent import Creation, Deletion, Gate, Group, Identity, Intent, Policy, Scope, ScopeKind
 from apis.invalid import explain
-from apis.kind import AGE, MESSAGE, Column, Kind, condition_column
+from apis.kind_definition import AGE, MESSAGE, Column, Kind, condition_column
 from apis.meta import GROUP, Manifest, text_at
 from apis.problems import Invalid
 from apis.reasons import Reason

@@ -3,7 +3,7 @@
 from apis.copyhold import VERSION
 from apis.copyhold.common import ObjectName
 from apis.copyhold.permittemplate import COLUMNS, PermitTemplateSpec, PermitTemplateStatus
-from apis.kind import Kind
+from apis.kind_definition import Kind
 from apis.meta import GROUP
 from apis.rule import Ruled
 

@@ -5,7 +5,7 @@ from typing import Annotated
 from pydantic import Field, Strict
 
 from apis.copyhold import VERSION
-from apis.kind import AGE, Column, Kind
+from apis.kind_definition import AGE, Column, Kind
 from apis.meta import GROUP
 from apis.rule import Ruled
 

@@ -8,7 +8,7 @@ from apis.copyhold import VERSION
 from apis.copyhold.labels import LabelSelector
 from apis.copyhold.status import Status
 from apis.copyhold.subject import SubjectKind
-from apis.kind import AGE, Column, Kind, condition_column
+from apis.kind_definition import AGE, Column, Kind, condition_column
 from apis.meta import GROUP, TENANT_LABEL, Manifest
 from apis.rule import Rule, Ruled
 from apis.selector import Selector

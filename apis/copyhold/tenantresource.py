@@ -4,7 +4,7 @@ from apis.copyhold import VERSION
 from apis.copyhold.common import COLUMNS, SHARING_GROUP, CommonSpec, ObjectName
 from apis.copyhold.status import ResourceStatus
 from apis.intent import Identity, Intent, Scope, ScopeKind
-from apis.kind import Kind
+from apis.kind_definition import Kind
 from apis.meta import GROUP, Manifest
 from apis.rule import Ruled
 

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from apis.intent import Family, Intent, Scope, ScopeKind
-from apis.kind import UNOBSERVED
+from apis.kind_definition import UNOBSERVED
 from apis.meta import Manifest
 from apis.optional_kinds import V1_CLUSTER_INSTANCE
 from apis.selector import Requirement, Selector

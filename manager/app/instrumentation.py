@@ -11,7 +11,7 @@ import structlog
 from apis.kind import Parent
 from apis.meta import Manifest, Ref
 from apis.reasons import Reason
-from manager.app.optional_groups import GroupMetrics
+from manager.app.optional_parts import GroupMetrics
 from manager.common.progress import advanced
 from manager.reconcile.context import Observer
 from manager.reconcile.state import ParentState

@@ -5,7 +5,7 @@ import asyncio
 import structlog
 
 from apis.problems import Problem
-from manager.app.optional_groups import Sweep
+from manager.app.optional_parts import Sweep
 from manager.controller.cache import Cache
 from manager.controller.gc import sweep
 from manager.election.elector import Elector

@@ -11,7 +11,7 @@ from apis.kind import parents
 from apis.meta import Manifest
 from manager.admission.server import Handler
 from manager.admission.webhooks import Place, WebhookScope
-from manager.app.optional_groups import ControllerParts, OptionalGroups
+from manager.app.optional_parts import ControllerParts, OptionalGroups
 from manager.controller.cache import Cache
 from manager.controller.cache_sync import catch_up
 from manager.controller.triggers import Listeners

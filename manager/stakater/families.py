@@ -6,7 +6,8 @@ from typing import Any
 import structlog
 
 from apis.intent import Family
-from apis.kind import UNOBSERVED, Kind, Parent, kinds
+from apis.kind import Kind, Parent, kinds
+from apis.kind_definition import UNOBSERVED
 from apis.meta import Key
 from apis.problems import Problem, Stale
 from manager.reconcile.context import ReconcileContext, Result

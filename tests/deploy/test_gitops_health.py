@@ -10,7 +10,8 @@ import yaml
 from apis.copyhold.permitstatus import Phase
 from apis.crd import crd
 from apis.intent import Family
-from apis.kind import EVERY, UNOBSERVED, Kind, Parent, kinds
+from apis.kind import EVERY, Kind, Parent, kinds
+from apis.kind_definition import UNOBSERVED
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
