@@ -4,6 +4,7 @@ from collections.abc import Collection
 
 from apis.meta import Manifest
 from manager.kube.interfaces import Cluster, Resource
+from policy.ssa.entries import version_test
 
 
 async def set_finalizers(
@@ -13,5 +14,6 @@ async def set_finalizers(
     before = metadata.get("finalizers") or []
     after = list(dict.fromkeys([*before, *names])) if present else [name for name in before if name not in names]
     if after != before:
-        patch = {"resourceVersion": metadata["resourceVersion"], "uid": metadata["uid"], "finalizers": after}
-        await cluster.merge_patch(resource, metadata.get("namespace", ""), metadata["name"], {"metadata": patch})
+        # In a merge patch of a role, an outdated resourceVersion would count as an escalation, and be forbidden.
+        operations = [version_test(metadata["resourceVersion"]), {"op": "add", "path": "/metadata/finalizers", "value": after}]
+        await cluster.json_patch(resource, metadata.get("namespace", ""), metadata["name"], operations)
