@@ -21,8 +21,16 @@ from apis.meta import (
     PARENT_PREFIX,
     SHARED_PREFIX,
 )
-from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
-from manager.admission.protection import RESTORE_REMEDY, labelled
+from manager.admission.policies import (
+    IS_MANAGER,
+    MAY_WRITE_RECORDS,
+    NOT_SYSTEM,
+    AdmissionPolicy,
+    ResourceRule,
+    Validation,
+    labelled,
+)
+from manager.admission.restores import RESTORE_REMEDY
 from policy.ssa.origin import PERMIT_MANAGER, PERMIT_TITLE
 
 NAME = "copyhold-origin"

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import field
 
-from apis.meta import GROUP, PARENT_EXTRA, RESTRICTED, Manifest
+from apis.meta import GROUP, PARENT_EXTRA, PROTECTED, RESTRICTED, Manifest
 from apis.values import value_class
 
 API_VERSION = "admissionregistration.k8s.io/v1"
@@ -40,6 +40,11 @@ MAY_WRITE_RECORDS = f"authorizer.group('{GROUP}').resource('records').check('upd
 
 MAY_DELETE_RECORDS = f"authorizer.group('{GROUP}').resource('records').check('delete').allowed()"
 """CEL: the user may delete any permit, and is not bound by the protection of a local parent."""
+
+
+def labelled(thing: str, label: str = PROTECTED) -> str:
+    """CEL: `thing` has this label. `thing` is `object` or `oldObject`."""
+    return f"('{label}' in {thing}.metadata.?labels.orValue({{}}))"
 
 
 @value_class

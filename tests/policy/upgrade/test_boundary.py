@@ -41,7 +41,8 @@ EXCEPTIONS = {
     # Code for an old form that is outside the package.
     "apis/meta.py": "the keys of two old annotations, which admission guards",
     "apis/record.py": "a record with the reason Overridden may lack the state of the exceptions",
-    "manager/admission/protection.py": "CEL, which the API server runs on unconverted objects",
+    "manager/admission/protection/messages.py": "CEL, which the API server runs on unconverted objects",
+    "manager/admission/protection/shared.py": "the same",
     "manager/permits/snapshot/secrets.py": "digests without a key are signed, so they cannot be converted",
     "policy/ssa/masking.py": "computes these digests",
     "policy/apply/copy_parent.py": "the former default ServiceAccount of `copy`",

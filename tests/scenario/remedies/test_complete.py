@@ -120,7 +120,7 @@ def without_row() -> set[str]:
     """The advice that no row follows, each as its file and its start."""
     quotes = [words for row in ALL_ROWS.values() for words in row.remedies]
     followed = set(map(quoted_by, [*quotes, *PERMIT_ROWS]))
-    return {f"{file}: {text[:80].strip()}" for file, text in advice() if (file, text) not in followed}
+    return {f"{file}: {' '.join(text.split())[:80].strip()}" for file, text in advice() if (file, text) not in followed}
 
 
 def test_each_advice_has_a_row() -> None:
