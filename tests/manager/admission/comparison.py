@@ -9,10 +9,12 @@ from apis.meta import Manifest
 from manager.admission.evaluate import Reviewer
 from manager.admission.policies import AdmissionPolicy
 from manager.admission.webhooks import Url, standing
+from manager.apimachinery.meta.attributes import User
 from manager.apimachinery.meta.served import Served
 from manager.apimachinery.meta.status import StatusError
 from manager.apimachinery.policies.matching import Matched, labels
 from manager.apimachinery.policies.policy import compile_policy, holds
+from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
 from manager.apimachinery.policies.variables import questions, values
 from manager.embedded.auth.rbac import CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, RbacAuthorizer
 from manager.embedded.auth.reviews import Reviews
@@ -24,6 +26,24 @@ from manager.embedded.webhooks.review import call
 from manager.kube.interfaces import Cluster, Listing, Resource
 
 TENANTS = Served(TENANT.group, TENANT.version, TENANT.kind, TENANT.plural, namespaced=False)
+
+
+def request(
+    user: User, kind: VersionedKind, plural: str, old: Manifest | None, new: Manifest | None, subresource: str = ""
+) -> AdmissionRequest:
+    """The admission request for a write."""
+    metadata = (new or old or {})["metadata"]
+    return AdmissionRequest(
+        operation=Operation.CREATE if old is None else Operation.DELETE if new is None else Operation.UPDATE,
+        kind=kind,
+        resource=VersionedResource(kind.group, kind.version, plural),
+        user=user,
+        object=new,
+        old=old,
+        name=metadata["name"],
+        namespace=metadata["name"] if kind.kind == "Namespace" else metadata.get("namespace", ""),
+        subresource=subresource,
+    )
 
 
 @dataclass(slots=True)

@@ -30,10 +30,10 @@ from manager.admission.match_conditions import NAMESPACE_CONTROLLER, REFUSED, co
 from manager.admission.policies import NAMESPACE_NAME, AdmissionPolicy
 from manager.admission.protection import protection
 from manager.apimachinery.meta.attributes import RequestAttributes, User
-from manager.apimachinery.policies.request import Operation, VersionedKind, VersionedResource
+from manager.apimachinery.policies.request import Operation, VersionedKind
 from manager.embedded.policies import AdmissionRequest
 from manager.kube.interfaces import Cluster
-from tests.manager.admission.comparison import TENANTS, Comparison, Stored
+from tests.manager.admission.comparison import TENANTS, Comparison, Stored, request
 
 SPACE, TERMINATING = "space", "going"
 ALL = (*sync.policies(manager_namespace="copyhold-system", allowed=["copyhold-system/distributor"]), guards.instance_accounts())
@@ -74,24 +74,6 @@ def stored() -> Stored:
     for right, rule in PERMISSIONS.items():
         made.grant(PEOPLE[right].name, rule)
     return made
-
-
-def request(
-    user: User, kind: VersionedKind, plural: str, old: Manifest | None, new: Manifest | None, subresource: str = ""
-) -> AdmissionRequest:
-    """The admission request for a write."""
-    metadata = (new or old or {})["metadata"]
-    return AdmissionRequest(
-        operation=Operation.CREATE if old is None else Operation.DELETE if new is None else Operation.UPDATE,
-        kind=kind,
-        resource=VersionedResource(kind.group, kind.version, plural),
-        user=user,
-        object=new,
-        old=old,
-        name=metadata["name"],
-        namespace=metadata["name"] if kind.kind == "Namespace" else metadata.get("namespace", ""),
-        subresource=subresource,
-    )
 
 
 # Requests
