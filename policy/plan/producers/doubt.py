@@ -2,6 +2,10 @@
 
 A target stays while one of its recorded producers fails. Where the record cannot name them under the present spec,
 data and configuration stay for any unit or item, and access only for its recorded namespace or Tenant.
+
+The record cannot name them after an edit of `scope` or `forEach`, for shared data or configuration, and for data outside its
+namespace or Tenant. Access with more than `MAX_LISTED` producers is recorded only by unit, or not at all, so that any failure
+of such a unit keeps it.
 """
 
 from collections.abc import Collection, Set
