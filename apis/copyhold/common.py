@@ -76,8 +76,8 @@ class CommonSpec(Ruled):
         tuple[Dependency, ...],
         Field(max_length=64, json_schema_extra={"x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": ["name"]}),
     ] = ()
-    """Objects of the same kind (and namespace) that must be Ready before this one is applied. Once the spec of a dependency has
-    worked, this one does not wait for failures in only some of its namespaces, Tenants or items."""
+    """Objects of the same kind (and namespace) that must be Ready before this one is applied. Once this spec is applied,
+    it does not wait for a dependency that fails in only some namespaces, Tenants or items."""
     resync_period: GoDuration = "10m"
     """The interval between full reconciles, as a Go duration (`10m`, `1h30m`). `0s` disables them. You rarely need to
     change it, because changes to watched objects trigger a reconcile."""

@@ -265,7 +265,7 @@ class ResourceStatus(Status):
     """The value of the annotation `copyhold.dev/reconcile-requested-at` for which a reconcile is complete, or the digest of a
     value with over 128 characters. Empty before the first request. Permits do not have it."""
     applied_spec: str | None = None
-    """A digest of the spec, if it has been Ready or has had the condition `ItemsNotReady`.
+    """A digest of the spec, if it has been Ready or has had `ItemsNotReady=True`.
     A cordoned resource is Ready only with this spec."""
     orphan_groups: str | None = None
     """A digest of the groups with `deletion: Orphan`, once the inventory has that policy for all their targets."""

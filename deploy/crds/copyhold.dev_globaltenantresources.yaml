@@ -61,8 +61,7 @@ spec:
             properties:
               dependsOn:
                 description: Objects of the same kind (and namespace) that must be Ready before this one is applied. Once
-                  the spec of a dependency has worked, this one does not wait for failures in only some of its namespaces,
-                  Tenants or items.
+                  this spec is applied, it does not wait for a dependency that fails in only some namespaces, Tenants or items.
                 type: array
                 items:
                   description: A reference to another object of the same kind in the same namespace.
@@ -1432,8 +1431,8 @@ spec:
                   or the digest of a value with over 128 characters. Empty before the first request. Permits do not have it.
                 type: string
               appliedSpec:
-                description: A digest of the spec, if it has been Ready or has had the condition `ItemsNotReady`. A cordoned
-                  resource is Ready only with this spec.
+                description: A digest of the spec, if it has been Ready or has had `ItemsNotReady=True`. A cordoned resource
+                  is Ready only with this spec.
                 type: string
               orphanGroups:
                 description: 'A digest of the groups with `deletion: Orphan`, once the inventory has that policy for all their

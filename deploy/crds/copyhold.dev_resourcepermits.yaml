@@ -517,8 +517,8 @@ spec:
                   or the digest of a value with over 128 characters. Empty before the first request. Permits do not have it.
                 type: string
               appliedSpec:
-                description: A digest of the spec, if it has been Ready or has had the condition `ItemsNotReady`. A cordoned
-                  resource is Ready only with this spec.
+                description: A digest of the spec, if it has been Ready or has had `ItemsNotReady=True`. A cordoned resource
+                  is Ready only with this spec.
                 type: string
               orphanGroups:
                 description: 'A digest of the groups with `deletion: Orphan`, once the inventory has that policy for all their

@@ -10,7 +10,7 @@ from apis.meta import Key, Manifest, Ref, text_at
 from apis.problems import Invalid
 from policy.indexes import Index, Label, label_terms, selector_terms, tracked
 from policy.inventory.layout import is_of_predecessor
-from policy.plan.dependencies import satisfies_dependents
+from policy.plan.dependencies import is_applied, satisfies_applied_dependents, satisfies_dependents
 from policy.rbac.prune_roles import is_prune_role
 from policy.tenancy import WITH_TENANTS, Tenancy, TenantSource, labels_of
 from policy.tenancy_index import TenancyIndex, tenant_selector
@@ -191,7 +191,9 @@ class Cache:
         own = self.outline(parent)
         waiting = [parent.name, *(own.depends_on if own else ())]
         key = parent.ref.key
-        satisfies = is_ready if stalled_at_upgrade(parent) else satisfies_dependents
+        satisfies = satisfies_applied_dependents if is_applied(parent) else satisfies_dependents
+        if stalled_at_upgrade(parent):
+            satisfies = is_ready
 
         while waiting:
             name = waiting.pop()

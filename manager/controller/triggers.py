@@ -21,7 +21,7 @@ from manager.reconcile.planning.plan_context import NO_UNIT
 from manager.reconcile.rendering.sources import Source
 from manager.reconcile.state import ParentState
 from policy.indexes import Index, tracked
-from policy.plan.dependencies import satisfies_dependents
+from policy.plan.dependencies import satisfies_applied_dependents, satisfies_dependents
 from policy.plan.exception_hooks import exception_hooks_of
 from policy.ssa.ownership import Live
 from policy.tenancy import BY_NAMESPACE, WITH_TENANTS, Tenancy, TenantSource, covers, in_scope, labels_of
@@ -109,7 +109,8 @@ class Triggers:
         if before is not None and before.status.get("heirs") != next_parents:
             self._queue_next_parents(before)  # it may have deleted a target that they could not apply
 
-        if before is None or any(test(before) != test(after) for test in (is_ready, satisfies_dependents)):
+        tests = is_ready, satisfies_dependents, satisfies_applied_dependents
+        if before is None or any(test(before) != test(after) for test in tests):
             self._queue_dependents(after)
         if before is None or before.generation != after.generation:
             named = self.cache.named(before) if before is not None else frozenset()

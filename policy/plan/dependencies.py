@@ -11,6 +11,8 @@ from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.record import SHARED, Record
 from policy.record_index import RecordIndex
+from policy.ssa.payload import digest_of
+from policy.upgrade.parents import applied_spec
 
 Tolerated = frozenset[Key | str]
 """Failed targets, and units that cannot be rendered, for which the dependent parents did not wait."""
@@ -19,10 +21,28 @@ _NO_TENANT = frozenset({SHARED, ""})
 """The unit of shared targets, and that of scope None."""
 
 
+def is_applied(parent: Parent) -> bool:
+    """Whether the parent has been Ready with its present spec, apart from some units or items."""
+    digest = spec_digest(parent)
+    return applied_spec(parent, digest) == digest
+
+
+def spec_digest(parent: Parent) -> str:
+    """The value of `status.appliedSpec` for the present spec."""
+    return digest_of((parent.object.get("spec") or {}) | {"cordoned": None, "resyncPeriod": None})
+
+
 def satisfies_dependents(parent: Parent) -> bool:
     """Whether a parent is Ready in its current generation, apart from some of its units or items."""
     is_current = not parent.deleting and parent.status.get("observedGeneration") == parent.generation
     return is_current and is_satisfying(parent.status)
+
+
+def satisfies_applied_dependents(parent: Parent) -> bool:
+    """Like `satisfies_dependents`, for a dependent whose spec is already applied. The spec of `parent` need not have worked."""
+    is_current = not parent.deleting and parent.status.get("observedGeneration") == parent.generation
+    is_confined = any(condition.get("type") == Reason.ITEMS_NOT_READY for condition in parent.status.get("conditions") or ())
+    return (is_current and is_confined) or satisfies_dependents(parent)
 
 
 def is_satisfying(status: Mapping[str, Any]) -> bool:
@@ -39,20 +59,20 @@ def tolerated_failures(status: Mapping[str, Any], records: RecordIndex, earlier:
     return frozenset[Key | str](records.failed).union(*unrendered)
 
 
-def works_elsewhere(records: RecordIndex, unrendered: Set[str], tolerated: Tolerated, *, has_worked: bool) -> bool:
-    """Whether a parent works in one unit, and fails only in others. `unrendered` has the units and parts with a render problem.
-
-    Until the spec `has_worked`, only the `tolerated` failures and those of single items may remain.
-    """
+def works_elsewhere(records: RecordIndex, unrendered: Set[str]) -> bool:
+    """Whether a parent works in one unit, and fails only in others. `unrendered` has the units and parts with a problem."""
     failed = records.failed.values()
     if any(not _is_of_items(record) and (record.cluster_scoped or record.unit in _NO_TENANT) for record in failed):
         return False
     failing = {record.unit for record in failed}.union(split_part(part)[0] for part in unrendered)
-    if not _NO_TENANT.isdisjoint(unrendered) or all(unit in failing or unit in _NO_TENANT for unit in records.units):
-        return False
-    new = [record for record in failed if record.key not in tolerated]
+    return _NO_TENANT.isdisjoint(unrendered) and any(unit not in failing and unit not in _NO_TENANT for unit in records.units)
+
+
+def has_only_earlier_failures(records: RecordIndex, unrendered: Set[str], tolerated: Tolerated) -> bool:
+    """Whether a new spec has worked: only the `tolerated` failures and those of single items remain."""
+    new = [record for record in records.failed.values() if record.key not in tolerated]
     newly_unrendered = {part for part in unrendered if part not in tolerated}
-    return has_worked or not (new or newly_unrendered) or _are_single_items(records, new, newly_unrendered, has_worked=False)
+    return not (new or newly_unrendered) or _are_single_items(records, new, newly_unrendered, has_worked=False)
 
 
 def only_items_fail(records: RecordIndex, unrendered: Set[str], *, has_worked: bool) -> bool:

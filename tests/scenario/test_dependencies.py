@@ -1,4 +1,4 @@
-"""`dependsOn`: the failure of one namespace makes no dependent parent wait, but a failed edit does."""
+"""`dependsOn`: the failure of one namespace stops no dependent parent. After a failed edit, only their own edits wait."""
 
 import pytest
 
@@ -46,7 +46,7 @@ def unrendered(stage, fleet):
 
 @pytest.mark.e2e(but="conflict")
 @pytest.mark.parametrize("fail", [conflict, unrendered], ids=["conflict", "unrendered"])
-def test_a_failed_namespace_stops_no_dependent_parent_but_a_failed_edit_does(stage, fail):
+def test_a_failed_namespace_stops_no_dependent_parent_and_a_failed_edit_only_their_edits(stage, fail):
     fleet, manager = Rollouts(stage, 2), stage.manager()
     first = create(stage, "first", base("1"))
     stage.ready(second := create(stage, "second", named("after"), "first"))
@@ -65,10 +65,13 @@ def test_a_failed_namespace_stops_no_dependent_parent_but_a_failed_edit_does(sta
         stage.edit(first, resources=[base(value), only_one])
         has(stage, "app", fleet.spaces[1], value)
         manager.idle()
-        shows(stage, second, "DependencyNotReady")
+        has(stage, "after", stage.namespace(f"new{value}", fleet.tenant), "2")
+        shows(stage, stage.edit(second, resources=[named("after", "3")]), "DependencyNotReady")
+        stage.ready(stage.edit(second, resources=[named("after", "2")]))
 
+    shows(stage, stage.edit(second, resources=[named("after", "3")]), "DependencyNotReady")
     stage.edit(first, resources=[base("5")])
-    stage.ready(second)
+    has(stage, "after", fleet.spaces[1], "3")
 
 
 @pytest.mark.e2e

@@ -18,7 +18,17 @@ from policy.agenda.requests import HANDLED, handled_token, takes_requests
 from policy.health.rules import is_awaited
 from policy.kube.conditions import condition as told_so
 from policy.kube.conditions import cut, ready_of
-from policy.plan.dependencies import Tolerated, is_satisfying, only_items_fail, satisfies_dependents, works_elsewhere
+from policy.plan.dependencies import (
+    Tolerated,
+    has_only_earlier_failures,
+    is_applied,
+    is_satisfying,
+    only_items_fail,
+    satisfies_applied_dependents,
+    satisfies_dependents,
+    spec_digest,
+    works_elsewhere,
+)
 from policy.plan.drift import Drift
 from policy.plan.messages.failures import (
     ItemFailure,
@@ -40,8 +50,7 @@ from policy.removal.confirmations import delays, unmatched_confirmation
 from policy.rollout.messages import halt_remedy, missing_targets, next_step, position, user_step
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.workloads import pod_hint
-from policy.ssa.payload import digest_of
-from policy.upgrade.parents import applied_spec, stalled_at_upgrade
+from policy.upgrade.parents import stalled_at_upgrade
 
 MAX_LISTED_FAILURES = 3
 """How many failures a message lists."""
@@ -109,9 +118,10 @@ def report(status_input: StatusInput) -> Manifest:
     if status_input.pruned:
         status["pruned"] = list(map(_pruned_count, status_input.pruned))
 
-    applied = is_satisfying(status) or _is_applied(status_input.parent)
-    earlier = before.get("appliedSpec", "") if status_input.cordoned else ""
-    status["appliedSpec"] = _spec_digest(status_input.parent) if applied else earlier  # even if empty: see policy.upgrade
+    applied = is_satisfying(status) or is_applied(status_input.parent)
+    is_waiting_to_apply = status_input.hold is not None and status_input.hold.reason == Reason.DEPENDENCY_NOT_READY
+    earlier = before.get("appliedSpec", "") if status_input.cordoned or is_waiting_to_apply else ""  # a revert finds it
+    status["appliedSpec"] = spec_digest(status_input.parent) if applied else earlier  # even if empty: see policy.upgrade
     if status_input.parent.traits.has_groups and status_input.parent.traits.in_controller:
         status["stalledAtUpgrade"] = stalled_at_upgrade(status_input.parent)
     if takes_requests(status_input.parent):
@@ -193,6 +203,7 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
     ]
     rows += [(str(Reason.DRIFTED), *status_input.drift.condition)] if status_input.drift else []
     rows += [(str(word), "True", word, text) for word, text in warnings.items()]
+    rows += [(str(Reason.ITEMS_NOT_READY), *partial)] if (partial := _partial_failure(status_input)) else []
     return [condition(status_input, known.get(row[0]), *row) for row in rows]
 
 
@@ -226,29 +237,35 @@ def _warnings(status_input: StatusInput) -> tuple[dict[Reason, str], list[str]]:
         repeated.append(closed)
     if Reason.REVOCATION_PENDING in warnings and not status_input.parent.traits.in_controller:  # it has no other condition
         repeated.insert(0, warnings[Reason.REVOCATION_PENDING])
-    if exceptions := _ready_but_for(status_input):
-        warnings[Reason.ITEMS_NOT_READY] = f"only some {exceptions} are not Ready, so dependent parents do not wait"
     return warnings, repeated
 
 
-def _ready_but_for(status_input: StatusInput) -> str:
-    """The word for the items or units that alone keep the parent from being Ready, or "" if there are none.
+def _partial_failure(status_input: StatusInput) -> tuple[str, Reason, str] | None:
+    """The condition ItemsNotReady, if only some items or units keep the parent from being Ready.
 
-    A tenant can cause work at any time, so unfinished work does not stop the dependents. It proves nothing, so it starts none.
+    It is Unknown if the spec has not worked yet. A tenant can cause work at any time, so unfinished work does not stop the
+    dependents. It proves nothing, so it starts none.
     """
     parent = status_input.parent
     is_stopped = status_input.hold is not None or status_input.cordoned or parent.deleting
     is_rolling_out = status_input.rollout is not None and status_input.rollout.phase is not Phase.COMPLETE
-    if is_stopped or is_rolling_out or (status_input.working and not satisfies_dependents(parent)):
-        return ""
+    if is_stopped or is_rolling_out or (status_input.working and not satisfies_applied_dependents(parent)):
+        return None
+
     records = indexed(status_input.records)
     unrendered = {problem.part for problem in status_input.problems}
-    has_worked = _is_applied(parent) or satisfies_dependents(parent)
-    if only_items_fail(records, unrendered, has_worked=has_worked):
-        return "items"
+    has_worked = is_applied(parent) or satisfies_dependents(parent)
+    can_prove = has_worked or not status_input.working
+    if can_prove and only_items_fail(records, unrendered, has_worked=has_worked):
+        return "True", Reason.ITEMS_NOT_READY, "only some items are not Ready, so dependent parents do not wait"
+
     is_unready = parent.traits.has_groups and bool(status_input.working or records.failed or unrendered)
-    is_confined = is_unready and works_elsewhere(records, unrendered, status_input.tolerated, has_worked=has_worked)
-    return f"{status_input.noun}s" if is_confined else ""
+    if not is_unready or not works_elsewhere(records, unrendered):
+        return None
+    some_fail = f"only some {status_input.noun}s are not Ready"
+    if has_worked or (can_prove and has_only_earlier_failures(records, unrendered, status_input.tolerated)):
+        return "True", Reason.ITEMS_NOT_READY, f"{some_fail}, so dependent parents do not wait"
+    return "Unknown", Reason.ITEMS_NOT_READY, f"{some_fail} with the new spec, so only new and edited dependent parents wait"
 
 
 def condition(
@@ -379,7 +396,7 @@ def _still_fails(status_input: StatusInput) -> bool:
 def _cordoned_ready(status_input: StatusInput) -> tuple[str, Reason, str]:
     """The Ready condition of a cordoned parent. It stays unchanged, but is not True for a spec that was never applied."""
     ready = ready_of(status_input.parent.status)
-    applied = _is_applied(status_input.parent)
+    applied = is_applied(status_input.parent)
     if (ready.get("status") == "False" and ready["reason"] != Reason.CORDONED) or (ready.get("status") == "True" and applied):
         return ready["status"], Reason(ready["reason"]), ready["message"]
     if is_waiting(status_input):
@@ -387,16 +404,6 @@ def _cordoned_ready(status_input: StatusInput) -> tuple[str, Reason, str]:
     if applied:
         return "True", Reason.SUCCEEDED, "reconciled"
     return "False", Reason.CORDONED, "the spec has changes that are not applied: set spec.cordoned: false to apply them"
-
-
-def _is_applied(parent: Parent) -> bool:
-    """Whether the parent has been Ready with its present spec, apart from some units or items."""
-    digest = _spec_digest(parent)
-    return applied_spec(parent, digest) == digest
-
-
-def _spec_digest(parent: Parent) -> str:
-    return digest_of((parent.object.get("spec") or {}) | {"cordoned": None, "resyncPeriod": None})
 
 
 def _unit_failures(status_input: StatusInput) -> list[tuple[str, str, str]]:

@@ -112,7 +112,7 @@ CASES = [
             well(),
             problems=(UnitProblem("a", UNREADABLE), UnitProblem("b", Invalid(Reason.RENDER_FAILED, "line 1"), "resources[0]")),
         ),
-        _row(FAILED, stalled=Reason.RENDER_FAILED),
+        _row(FAILED, stalled=Reason.RENDER_FAILED) | {"ItemsNotReady": ("Unknown", "ItemsNotReady")},
         "Failed",
         "one of the errors needs an edit by the author",
         id="a template failed",
@@ -403,29 +403,32 @@ WAS_READY = report(standing(WORKS))
 )
 def test_dependents_go_on_if_only_some_items_fail(others: list[Record], facts: dict[str, Any], *, goes_on: bool) -> None:
     found = told(standing(*others, **{"problems": [ODD]} | facts))
-    assert ("ItemsNotReady" in found) is goes_on
+    assert (found.get("ItemsNotReady", [None])[0] == "True") is goes_on
     assert found["Ready"][0] != "True"
 
 
 TAKEN = record(want(namespace="b", unit="b"), ok=False, reason=Reason.FOREIGN)
 WAS_BLOCKED = report(standing(well(), before=WAS_READY, hold=REFUSED))
+UNPROVEN = report(standing(well(), TAKEN))
 AFTER_EDIT = report(standing(well(), TAKEN, tolerated=frozenset({TAKEN.key})))
 
 
 @pytest.mark.parametrize(
-    ("others", "facts", "goes_on"),
+    ("others", "facts", "status"),
     [
-        pytest.param([TAKEN], {}, False, id="a new spec"),
-        pytest.param([TAKEN], {"before": WAS_READY}, True, id="the spec has worked"),
-        pytest.param([], {"before": WAS_READY}, False, id="Ready needs no further condition"),
-        pytest.param([], {"before": WAS_READY, "working": True}, True, id="work stops no dependent"),
-        pytest.param([], {"before": WAS_BLOCKED, "working": True}, False, id="work starts no dependent"),
-        pytest.param([], {"before": WAS_READY, "working": True, "generation": 3}, False, id="work on an edit"),
-        pytest.param([TAKEN], {"before": report(standing(before=AFTER_EDIT, hold=REFUSED))}, True, id="after a wait"),
-        pytest.param([TAKEN], {"before": WAS_READY, "rollout": Progress(phase=Phase.PROGRESSING)}, False, id="rollout"),
-        pytest.param([TAKEN], {"before": WAS_READY, "rollout": Progress(phase=Phase.HALTED)}, False, id="halt"),
-        pytest.param([TAKEN], {"before": WAS_READY, "cordoned": True}, False, id="cordoned"),
+        pytest.param([TAKEN], {}, "Unknown", id="a new spec"),
+        pytest.param([TAKEN], {"before": UNPROVEN, "working": True}, "Unknown", id="further work on a new spec"),
+        pytest.param([], {"before": UNPROVEN, "working": True}, "Unknown", id="work proves no spec"),
+        pytest.param([TAKEN], {"before": WAS_READY}, "True", id="the spec has worked"),
+        pytest.param([], {"before": WAS_READY}, None, id="Ready needs no further condition"),
+        pytest.param([], {"before": WAS_READY, "working": True}, "True", id="work stops no dependent"),
+        pytest.param([], {"before": WAS_BLOCKED, "working": True}, None, id="work starts no dependent"),
+        pytest.param([], {"before": WAS_READY, "working": True, "generation": 3}, None, id="work on an edit"),
+        pytest.param([TAKEN], {"before": report(standing(before=AFTER_EDIT, hold=REFUSED))}, "True", id="after a wait"),
+        pytest.param([TAKEN], {"before": WAS_READY, "rollout": Progress(phase=Phase.PROGRESSING)}, None, id="rollout"),
+        pytest.param([TAKEN], {"before": WAS_READY, "rollout": Progress(phase=Phase.HALTED)}, None, id="halt"),
+        pytest.param([TAKEN], {"before": WAS_READY, "cordoned": True}, None, id="cordoned"),
     ],
 )
-def test_dependents_go_on_if_only_some_units_fail(others: list[Record], facts: dict[str, Any], *, goes_on: bool) -> None:
-    assert ("ItemsNotReady" in told(standing(well(), *others, **facts))) is goes_on
+def test_dependents_go_on_if_only_some_units_fail(others: list[Record], facts: dict[str, Any], status: str | None) -> None:
+    assert told(standing(well(), *others, **facts)).get("ItemsNotReady", [None])[0] == status

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.record import SHARED, Record
-from policy.plan.dependencies import check_dependencies, tolerated_failures, works_elsewhere
+from policy.plan.dependencies import check_dependencies, has_only_earlier_failures, tolerated_failures, works_elsewhere
 from policy.record_index import RecordIndex
 from tests.support.build import record, want
 
@@ -153,8 +153,9 @@ def test_failures_of_some_units_count_only_against_a_spec_that_may_have_caused_t
     records: list[Record], unrendered: str, *, after_success: bool, after_edit: bool
 ) -> None:
     tolerated = frozenset({TAKEN.key, "b"})
-    assert works_elsewhere(index(*records), set(unrendered), tolerated, has_worked=True) is after_success
-    assert works_elsewhere(index(*records), set(unrendered), tolerated, has_worked=False) is after_edit
+    is_confined = works_elsewhere(index(*records), set(unrendered))
+    assert is_confined is after_success
+    assert (is_confined and has_only_earlier_failures(index(*records), set(unrendered), tolerated)) is after_edit
 
 
 @pytest.mark.parametrize(
