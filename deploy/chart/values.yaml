@@ -261,6 +261,7 @@ crds:
 uninstall:
   enabled: true
   # keep: parents and targets stay for a new installation. remove: all parents are deleted, and their targets are pruned.
+  # remove fails before it deletes anything while `keepFor` retains a permit. The guide has the commands for that case.
   targets: keep
   # expire: active permits end, and their access is revoked. keep: their access stays until Copyhold is installed again.
   permits: expire

@@ -222,6 +222,16 @@ class _Uninstall:
         say("copyhold: the uninstall has stopped, because this access would never end: fix the cause, and uninstall again")
         return True
 
+    async def removal_would_stop(self) -> bool:
+        """Report the known causes for which `--remove` could not finish."""
+        from manager.client.install.obstacles import obstacles
+        from manager.client.install.uninstall import every
+
+        if not _print_uninstall_failures(await obstacles(self.cluster, self.namespace, await every(self.cluster), self.now())):
+            return False
+        say("copyhold: nothing was deleted or revoked, because the uninstall could not finish")
+        return True
+
     async def keep_parents(self) -> int:
         from manager.client.install.detach import detach
         from manager.client.install.release import whoami
@@ -251,6 +261,8 @@ class _Uninstall:
             return 2
         administrator = await whoami(cluster)
         if prune:
+            if await self.removal_would_stop():
+                return 1
             with Progress() as tell:
                 failures = await steps.remove(cluster, only, tell, say, self.timeout)
             if _print_uninstall_failures(failures):

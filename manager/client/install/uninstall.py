@@ -1,6 +1,7 @@
 """Uninstalls Copyhold, including its finalizers, labels, annotations and policies. If interrupted, it can be run again.
 
-    --remove   1. delete all parents, and wait until the running controller has pruned their targets and removed the finalizers
+    --remove   0. refuse if a parent is known to outlast its deletion (`obstacles.py`)
+               1. delete all parents, and wait until the running controller has pruned their targets and removed the finalizers
                   and then, with --stop, scale the controller's Deployment to zero
     --keep     0. with --stop, scale the controller's Deployment to zero; end the permits (`permits.py`)
                1. for each parent: unlabel its targets, delete it, remove its finalizer, and delete its TargetRecords
@@ -184,14 +185,14 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
         if {parent.uid: parent.resource_version for parent in left} != before:
             changed, warned = now, False
 
-        requests = {f"{parent}: {request}" for parent in left if (request := _confirmation_request(parent))}
+        requests = {f"{parent}: {request}" for parent in left if (request := confirmation_request(parent))}
         for request in sorted(requests - announced):
             warn(request)
         announced |= requests
 
         # A request can end by itself, when another parent removes the contents of a Namespace.
         stalled = now - changed > STALL_TIMEOUT
-        needs_user = all(_retained_until(parent) or (stalled and _confirmation_request(parent)) for parent in left)
+        needs_user = all(_retained_until(parent) or (stalled and confirmation_request(parent)) for parent in left)
         if left and (now - started > seconds or needs_user):
             return [UninstallFailure(str(parent), _stuck_problem(parent)) for parent in left]
         if left and stalled and not warned:
@@ -210,7 +211,7 @@ def _retained_until(parent: Parent) -> str:
     return format_time(until) if until is not None and until > datetime.now(UTC) else ""
 
 
-def _confirmation_request(parent: Parent) -> str:
+def confirmation_request(parent: Parent) -> str:
     """The message with which a deleted parent asks for a confirmation, or ""."""
     for condition in parent.status.get("conditions") or ():
         is_current = condition.get("observedGeneration") == parent.generation
@@ -220,7 +221,7 @@ def _confirmation_request(parent: Parent) -> str:
 
 
 def _stuck_problem(parent: Parent) -> Problem:
-    if request := _confirmation_request(parent):
+    if request := confirmation_request(parent):
         remedy = "confirm it and run this command again, or keep the targets with `copyhold uninstall --keep --stop copyhold`"
         return Blocked(Reason.CONFIRMATION_PENDING, f"a deletion needs a confirmation: {remedy}; the parent reports: {request}")
     if until := _retained_until(parent):

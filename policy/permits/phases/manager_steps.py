@@ -15,11 +15,12 @@ from policy.permits.audit.period import period_of
 from policy.permits.phases import restore
 from policy.permits.phases.conditions import PRUNED, READY_BY_PHASE, enter_phase, with_ready
 from policy.permits.phases.review import with_quorum
-from policy.permits.phases.schedule import KEEP_DENIED, active_of, kept_until, phase_of, rules_of, time_limit, with_active
+from policy.permits.phases.schedule import ENDED, KEEP_DENIED, active_of, kept_until, phase_of, rules_of, time_limit, with_active
 from policy.permits.phases.snapshot import Snapshot
 from policy.permits.phases.transition import Transition
 from policy.permits.reasons import TransitionReason
 from policy.permits.revocation.sessions import session_warning
+from policy.upgrade.permits import is_kept_denial
 
 AFTER_A_FIX = "after a fix in the cluster, run `copyhold permit retry`; after a fix of the template, request a new permit"
 """A retry uses the stored snapshot."""
@@ -140,6 +141,16 @@ def expire(status: Manifest, reason: str, now: datetime, message: str = "", *, a
     return enter_phase(changed, Phase.EXPIRED, now), Transition(
         Phase.EXPIRED, actor, reason, message or _MESSAGES.get(reason, "")
     )
+
+
+def kept_after_deletion(permit: Manifest, now: datetime) -> datetime | None:
+    """The time until which the controller would retain the permit if a user deleted it now."""
+    status = permit.get("status") or {}
+    if is_kept_denial(permit) or phase_of(status) is None:
+        return None
+    if phase_of(status) not in ENDED:
+        status, _ = expire(status, TransitionReason.DELETED, now)
+    return kept_until(status, deleting=True)
 
 
 def retain(status: Manifest, now: datetime) -> Manifest:

@@ -1,5 +1,7 @@
 """`copyhold uninstall` ends the access of permits, with or without a controller."""
 
+import re
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -19,24 +21,69 @@ from tests.support.process import place as places
 from tests.support.process import uninstalled
 from tests.support.rbac import bind
 from tests.support.stage import RBAC, config_map, group
+from tests.support.timeouts import scaled
 
 
 @pytest.mark.soak
-def test_remove_revokes_the_access_and_names_the_command_that_deletes_the_record(server: Access, tmp_path: Path) -> None:
-    with beside(server) as own, places(own, tmp_path) as place:
-        replica = place.replica(*SERVING)
-        place.settled(replica)
-        namespace = permit_namespace(place, "1h")
-        eventually(lambda: request_permit(place, namespace).expect(201))
-        eventually(lambda: granted(place, namespace))
-        code, said = uninstalled(administrator(place), "--remove", "--yes")
-        assert code == 1
-        assert "its keepFor retains it until" in said
-        assert granted(place, namespace) == []
+def test_remove_deletes_nothing_while_a_permit_is_retained_and_its_remedy_removes_everything(active, kubectl: Path) -> None:
+    place, replica, permit, binding = active
+    tenant = place.tenant()
+    place.namespace(tenant)
+    parent = place.parent(tenant, group(config_map("settings")))
+    place.ready(parent)
+    assert place.targets(parent)
+
+    code, said = uninstalled(administrator(place), "--remove", "--yes")
+    assert (code, "nothing was deleted" in said, "keepFor retains it until" in said) == (1, True, True), said
+    for each in (parent, permit, binding):
+        assert "deletionTimestamp" not in place.api.get(each).expect(200).body["metadata"]
+
+    export, delete, keep = (command.split() for command in re.findall("`(.+?)`", said))
+    config = f"--kubeconfig={administrator(place)}"
+    assert permit["metadata"]["uid"] in CliRunner().invoke(main, [*export[1:], config]).stdout
+    subprocess.run([kubectl, *delete[1:], config], check=True, capture_output=True, timeout=scaled(60))
+    with ThreadPoolExecutor() as pool:
+        run = pool.submit(uninstalled, administrator(place), *keep[2:], "--yes")
+        eventually(lambda: place.api.get(ref("apps/v1", "Deployment", "copyhold", NAMESPACE)).body["spec"]["replicas"] == 0)
         assert replica.terminate() == 0
-        code, said = uninstalled(administrator(place), "--keep", "--yes")
+        assert run.result()[0] == 0, run.result()
+    assert not place.targets(parent)
+    for each in (parent, permit, binding):
+        eventually(lambda each=each: place.api.get(each).expect(404))
+    code, said = uninstalled(administrator(place), "--remove", "--stop=copyhold", "--yes")  # as the next `helm uninstall` does
+    assert code == 0, said
+
+
+@pytest.mark.soak
+def test_remove_deletes_nothing_without_a_controller_or_a_confirmation(server: Access, kubectl: Path, tmp_path: Path) -> None:
+    def refusal() -> str:
+        code, said = uninstalled(administrator(place), "--remove", "--yes", "--timeout=5")
+        assert (code, "nothing was deleted" in said) == (1, True), said
+        assert "deletionTimestamp" not in place.api.get(plain).expect(200).body["metadata"]
+        return said
+
+    with beside(server) as own, places(own, tmp_path) as place:
+        replica = place.replica()
+        place.settled(replica)
+        tenant = place.tenant()
+        place.namespace(tenant)
+        plain = place.parent(tenant, group(config_map("plain")))
+        guarded = place.parent(tenant, group(config_map("guarded"), policy={"confirmDeletion": True}))
+        for parent in (plain, guarded):
+            place.ready(parent)
+        eventually(lambda: place.api.get(ref("v1", "ConfigMap", "copyhold-settings", NAMESPACE)).expect(200))
+        assert replica.terminate() == 0
+        assert "no controller runs" in refusal()
+
+        place.settled(place.replica())
+        delete, confirm = (command.split() for command in re.findall("`(.+?)`", refusal()))
+        config = f"--kubeconfig={administrator(place)}"
+        subprocess.run([kubectl, *delete[1:], config], check=True, capture_output=True, timeout=scaled(60))
+        eventually(lambda: "PruneBlocked" in str(place.api.get(guarded).body["status"]["conditions"]))
+        assert "copyhold confirm" in refusal()
+        assert (result := CliRunner().invoke(main, [*confirm[1:], config, "--yes"])).exit_code == 0, result.output
+        code, said = uninstalled(administrator(place), "--remove", "--yes")
         assert code == 0, said
-        eventually(lambda: phases(place, namespace) == {})
 
 
 @pytest.fixture
