@@ -13,13 +13,13 @@ from apis.copyhold.query import Reference
 from apis.intent import Identity
 from apis.invalid import explain
 from apis.kind import Parent
-from apis.meta import Manifest, Ref, text_at
+from apis.meta import Manifest, text_at
 from apis.problems import Blocked, Invalid
 from policy.account import Accounts, resolve_account
 from policy.capsule.hand_over import status_account
 from policy.capsule.metadata import IDENTITY, converted_metadata, non_empty, without_unset
 from policy.capsule.model import NATIVE_KINDS, Block, Replication, Spec
-from policy.capsule.permit_kinds import permit_kind
+from policy.capsule.own_kinds import object_warnings, template_warnings
 from policy.ssa.fields import step
 
 _SYNTAX = re.compile(r"\{\{(.*?)\}\}|\{[{%#]", re.DOTALL)
@@ -183,6 +183,8 @@ class _Converter:
             yield "", {"forEach": {"apiVersion": "v1", "kind": "Namespace"}, "namespacedItems": from_all}
         for at, generator in enumerate(block.generators):
             path = f".generators[{at}]"
+            for message in template_warnings(generator.template):
+                self._warn(f"{place}{path}.template", message)
             if re.search(r"""\.tenant(\.|\s+["`])rbac\b""", generator.template):
                 self._warn(f"{place}{path}.template", "Copyhold does not provide .tenant.rbac: use .tenant.status.owners")
             if self._keep_or_warn(
@@ -206,8 +208,8 @@ class _Converter:
     def _target(self, item: Manifest, place: str) -> Manifest:
         target: Manifest = self._convert_templates(item, place)
         namespace = text_at(target, "metadata", "namespace")
-        if kind := permit_kind(Ref.of({name: text_at(item, name) for name in ("apiVersion", "kind")})):
-            self._warn(place, f"stays a {kind} of Capsule, which Copyhold's permits do not use: convert it separately")
+        for message in object_warnings(item):
+            self._warn(place, message)
         if isinstance(target.get("metadata"), dict) and (self._in_namespaces or target["metadata"].get("namespace") == ""):
             target["metadata"].pop("namespace", None)
             if namespace not in ("", self._placeholders.get("namespace")):
@@ -226,6 +228,8 @@ class _Converter:
 
     def _copy(self, item: Manifest, place: str) -> Manifest:
         reference = self._reference(item, place)
+        for message in object_warnings(item):
+            self._warn(place, message)
         try:  # here, because its position can differ in the converted parent
             Reference.model_validate(reference)
         except ValidationError as error:

@@ -16,6 +16,7 @@ from apis.problems import Blocked
 from apis.values import value_class
 from policy.account import Accounts, resolve_account
 from policy.capsule.metadata import IDENTITY, converted_metadata, non_empty, without_unset
+from policy.capsule.own_kinds import object_warnings, template_warnings
 from policy.capsule.permit_kinds import TEMPLATES
 from policy.capsule.permit_model import Block, PermitTemplate, Reference, Spec
 from policy.ssa.fields import step
@@ -203,6 +204,11 @@ class _Converter:
         return non_empty(auto=approvals.auto, approvers=list(approvals.approvers), conditions=list(approvals.conditions))
 
     def _group(self, block: Block, place: str) -> Manifest:
+        for at, target in enumerate(block.targets):
+            for message in object_warnings(target):
+                self._warn(f"{place}.targets[{at}]", message)
+        for message in template_warnings(block.template):
+            self._warn(f"{place}.template", message)
         if block.policy.condition:
             effect = "Capsule evaluates it once, but Copyhold also applies a skipped target later, while the permit is Active"
             self._fail(f"{place}.policy.condition", f"{effect}: remove it, and add it to the output if that is acceptable")

@@ -118,3 +118,34 @@ def test_a_permit_template_inside_a_replication_is_reported() -> None:
     """Copyhold distributes the template, but only Capsule can use it."""
     result = import_capsule(documents=[replication({"rawItems": [ref(ADD_ON, LOCAL, "a")]}, serviceAccount=ACCOUNT)])
     assert f"spec.resources[0].rawItems[0]: stays a {LOCAL} of Capsule" in result.stderr
+
+
+POOL = ref(API_VERSION, "ResourcePoolClaim", "a")
+
+
+@pytest.mark.parametrize(
+    ("manifest", "place"),
+    [
+        (replication({"rawItems": [config_map("x"), POOL]}, serviceAccount=ACCOUNT), "rawItems[1]"),
+        (replication({"generators": [{"template": yaml.safe_dump(POOL)}]}, serviceAccount=ACCOUNT), "generators[0].template"),
+        (
+            replication(
+                {"namespacedItems": [{"apiVersion": API_VERSION, "kind": "TenantResource", "namespace": "a"}]},
+                serviceAccount=ACCOUNT,
+            ),
+            "namespacedItems[0]",
+        ),
+        (permit_template({"targets": [POOL]}), "targets[0]"),
+        (permit_template({"template": yaml.safe_dump(POOL)}), "template"),
+    ],
+)
+def test_output_that_still_renders_a_kind_of_capsule_is_reported(manifest: Manifest, place: str) -> None:
+    result = import_capsule(documents=[manifest])
+    [warning] = [line for line in result.stderr.splitlines() if "works only while Capsule runs" in line]
+    assert (result.exit_code, f"spec.resources[0].{place}: " in warning) == (0, True)
+
+
+def test_a_label_of_capsule_is_not_one_of_its_kinds() -> None:
+    labelled = config_map("x") | {"data": {"selector": "capsule.clastix.io/tenant"}}
+    block = {"rawItems": [labelled], "generators": [{"template": yaml.safe_dump(labelled)}]}
+    assert import_capsule(documents=[replication(block, serviceAccount=ACCOUNT)]).stderr == ""
