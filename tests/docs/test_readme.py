@@ -1,6 +1,7 @@
 """Every block of the README works as it is printed."""
 
 import os
+import re
 import subprocess
 from contextlib import closing
 from pathlib import Path
@@ -67,6 +68,11 @@ def test_the_readme_has_no_block_that_these_tests_skip() -> None:
     assert [block.language for block in blocks(PAGE) if block.language != "console" and not block.title] == ["sh"]
 
 
+def test_the_first_block_creates_the_namespaces_that_it_uses() -> None:
+    first = next(iter(blocks(PAGE))).text
+    assert set(re.findall(r" -n (\S+)", first)) == set(re.findall(r"create namespace (\S+)", first))
+
+
 @pytest.mark.e2e
 def test_the_commands_work_after_make_up(environment: dict[str, str], checkout: Path, tmp_path: Path) -> None:
     with closing(Terminal(checkout, environment, tmp_path)) as terminal:
@@ -89,11 +95,11 @@ def test_the_commands_work_with_the_production_values(
 def test_the_installation_deploys_the_image_that_it_builds_and_pushes(
     helm: Helm, environment: dict[str, str], checkout: Path, tmp_path: Path
 ) -> None:
-    """docker and pipx only record their arguments. tests/node runs the image and the chart on a node."""
+    """docker, kubectl and pipx only record their arguments. tests/node runs the image and the chart on a node."""
     programs, calls = tmp_path / "programs", tmp_path / "calls"
     programs.mkdir()
     (programs / "helm").symlink_to(helm.program)
-    for name in ("docker", "pipx"):
+    for name in ("docker", "kubectl", "pipx"):
         (programs / name).write_text(f'#!/bin/sh\necho {name} "$@" >> "{calls}"\n')
         (programs / name).chmod(0o755)
     [script] = [block.text for block in blocks(PAGE) if block.language == "sh"]
@@ -116,5 +122,6 @@ def test_the_installation_deploys_the_image_that_it_builds_and_pushes(
         "docker info",
         f"docker build --tag {image} .",
         f"docker push {image}",
+        "kubectl rollout status deployment/copyhold --namespace copyhold-system",
         "pipx install .",
     ]
