@@ -12,6 +12,7 @@ from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
 from tests.support.docs.commands import environment as environment
 from tests.support.docs.production import NAMESPACE, production
+from tests.support.docs.recipes import follow_recipes
 from tests.support.rbac import allowed
 
 __all__ = ["production"]
@@ -34,6 +35,12 @@ def test_a_guide_works_with_the_production_values(
         for step in steps:
             if not (isinstance(step, Step) and step.command.startswith(CLUSTER)):
                 terminal.run(step)
+
+
+def test_the_recipes_work_with_the_production_values(production: Access, environment: dict[str, str], tmp_path: Path) -> None:
+    cluster = {"KUBECONFIG": str(production.kubeconfig(tmp_path / "kubeconfig"))}
+    with closing(Terminal(tmp_path, environment | cluster, tmp_path)) as terminal:
+        follow_recipes(terminal, production=True)
 
 
 def test_the_controller_ends_an_exception_without_its_runner_and_changes_no_other_object(production: Access) -> None:

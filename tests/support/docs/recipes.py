@@ -49,8 +49,33 @@ $ kubectl get configmap internal-ca -n shop -o jsonpath={.data}
 $ kubectl create secret generic internal-tls -n platform \
     --from-literal=ca.crt=third-ca
 ```
+```console
+$ kubectl annotate namespace shop example.org/proxy=true --as alice
+Error from server (Forbidden): ...
+$ kubectl label secret billing -n platform example.org/shared=true
+$ kubectl annotate secret billing -n platform example.org/share-with=shop-2
+$ kubectl create secret generic root -n platform --from-literal=key=3
+$ kubectl annotate secret root -n platform example.org/share-with=shop
+$ kubectl create serviceaccount second -n shop --as alice
+$ kubectl annotate serviceaccount second -n shop --as alice \
+    'example.org/pull=mail,billing,root,*,'
+$ kubectl annotate secret mail -n platform example.org/share-with=default,shop
+$ kubectl wait secret/mail -n shop --for=create
+$ kubectl wait gtr/shared-secrets --for=condition=Ready
+$ kubectl get secrets billing root -n shop
+Error from server (NotFound): secrets "billing" not found
+Error from server (NotFound): secrets "root" not found
+$ kubectl get secret mail -n default
+Error from server (NotFound): secrets "mail" not found
+$ kubectl delete serviceaccount mailer -n shop --as alice
+$ kubectl get secret mail -n shop -o name
+secret/mail
+$ kubectl annotate serviceaccount second -n shop --as alice example.org/pull-
+$ kubectl wait secret/mail -n shop --for=delete
+```
 """
-"""Checks the prose: each form of selector in a team's own budget, a namespace with both labels or with none, and a missing CA."""
+"""Checks the prose: each form of selector in a team's own budget, a namespace with both labels or with none, a missing CA, and
+requests for Secrets that lack a part of the offer."""
 
 APPLICATION = [
     ref("v1", "Namespace", "gateway"),
@@ -66,7 +91,7 @@ APPLICATION = [
 """Replaces the file that the page downloads."""
 
 
-def follow_recipes(terminal):
+def follow_recipes(terminal, *, production=False):
     """Run every command of the pages, and then delete the parents with the permissions that they have."""
     (terminal.folder / "deploy.yaml").write_bytes(b"\n---\n".join(map(orjson.dumps, APPLICATION)) + b"\n")
     [steps] = sections(PAGE + CLAIMS, whole=True)
@@ -79,5 +104,7 @@ def follow_recipes(terminal):
         terminal.run(step)
     terminal.run(Step("kubectl wait gtr --all --for=condition=Ready", (), 0))
     terminal.run(Step("kubectl delete gtr --all", (), 0))
+    if production:  # the generated password is data, which a deleted parent leaves behind
+        terminal.run(Step("copyhold confirm gtr/database --yes", (), 0))
     terminal.run(Step("kubectl get secrets,configmaps -A -l copyhold.dev/managed", ("No resources found",), 0))
     terminal.run(Step("kubectl get deployment/web -n shop -o name", ("deployment.apps/web",), 0))
