@@ -74,6 +74,7 @@ nav:
       - guides/troubleshooting.md
       - guides/backup.md
       - guides/capsule.md
+      - guides/kyverno.md
       - guides/template-operator.md
       - guides/examples.md
   - Reference:

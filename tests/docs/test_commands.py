@@ -18,8 +18,8 @@ __all__ = ["environment"]
 
 
 # tests/node/test_tutorial.py runs the Helm tutorial, which needs a real control plane. test_recipes.py runs the recipes,
-# and test_readme.py the README.
-RUN_ELSEWHERE = ("helm-install.md", "recipes.md", "copy-secret.md", "baseline.md", "restart.md")
+# test_kyverno_page.py its guide, and test_readme.py the README.
+RUN_ELSEWHERE = ("helm-install.md", "recipes.md", "copy-secret.md", "baseline.md", "restart.md", "kyverno.md")
 RUN = [page for page in PAGES if list(steps(page.read_text())) and page.name not in RUN_ELSEWHERE and page != README]
 
 
