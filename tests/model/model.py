@@ -352,7 +352,7 @@ def prune(world, parent, key, *, delayed):
             world.situations.add("a tenant cannot intercept a move")
             heirs -= {TENANTS}
         world.situations.add("a target waits for its next parent")
-        world.claims[parent, key] = claim._replace(next_parents=heirs, overdue=overdue)
+        world.claims[parent, key] = claim._replace(heirs=heirs, overdue=overdue)
         return
     else:
         need(not live.taken or parent in live.managers | live.extra)  # otherwise, the deletion needs a confirmation
