@@ -19,6 +19,8 @@ FIELD_MANAGER = "kubectl"
 LAST_APPLIED_MANAGER = "kubectl-last-applied"
 """As in kubectl's own migration, another field manager keeps the annotation for a later client-side apply."""
 
+ARGO_CD = "Argo CD"
+
 _CREATOR = "kubectl-create"
 CLIENT_SIDE = "kubectl-client-side-apply"
 _ANNOTATION = frozenset({(*ANNOTATIONS, f"f:{LAST_APPLIED}")})
@@ -26,8 +28,8 @@ _FLUX_LABELS = {"kustomize.toolkit.fluxcd.io/name", "helm.toolkit.fluxcd.io/name
 _TOOLS = {
     "kustomize-controller": "Flux",
     "helm-controller": "Flux",
-    "argocd-controller": "Argo CD",
-    "argocd-application-controller": "Argo CD",
+    "argocd-controller": ARGO_CD,
+    "argocd-application-controller": ARGO_CD,
     "helm": "Helm",
 }
 
@@ -35,7 +37,7 @@ _TOOLS = {
 def deploying_tool(live: Manifest) -> str:
     """The name of the tool that would undo a change of the object, or an empty string."""
     if application_of(live)[1]:
-        return "Argo CD"
+        return ARGO_CD
     managers = [entry.get("manager", "") for entry in clients(live)]
     annotations = live["metadata"].get("annotations") or {}
     if labels_of(live).keys() & _FLUX_LABELS:
@@ -46,6 +48,12 @@ def deploying_tool(live: Manifest) -> str:
         # `--create-namespace` has created it. It is in no release, so Helm would undo nothing.
         managers = [name for name in managers if name not in ("helm", "helm-controller")]
     return next((_TOOLS[name] for name in managers if name in _TOOLS), "")
+
+
+def is_shared_with_argo_cd(live: Manifest) -> bool:
+    """Whether both the command and Argo CD have applied the spec on the server. A commit then cannot remove a shared field."""
+    appliers = [each for each in entries_of(live) if each.get("operation") == "Apply" and "f:spec" in each.get("fieldsV1", ())]
+    return any(map(_is_own, appliers)) and any(_TOOLS.get(each.get("manager", "")) == ARGO_CD for each in appliers)
 
 
 def as_applied(manifest: Manifest) -> Manifest:

@@ -8,6 +8,7 @@ from policy.findings.coverage import Coverage, Service
 from policy.findings.finding import UNREADABLE, Finding, Places, Urgency, kubectl, of_condition
 from policy.findings.parents import parent_findings
 from policy.findings.permits import permit_findings
+from policy.findings.upgrade import offer_findings
 from policy.kube.conditions import ready_of
 from policy.permits.templates.template_warnings import WARNINGS
 
@@ -64,6 +65,7 @@ def _findings_of(subject: Parent, now: datetime) -> Iterator[Finding]:
 
 def _condition_findings(subject: Parent) -> Iterator[Finding]:
     """The findings of a template or a Tenant."""
+    yield from offer_findings(subject)
     ready = ready_of(subject.status)
     command = kubectl("describe", subject)
     places = Places((subject.namespace,)) if subject.namespace else Places(complete=False)

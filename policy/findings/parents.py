@@ -18,6 +18,7 @@ from policy.plan.messages.failures import some
 from policy.plan.messages.parts import NEED_CONFIRMATION, failures_in
 from policy.removal.confirmations import confirm_command
 from policy.rollout.progress import Phase, Progress
+from policy.upgrade.parents import stalled_at_upgrade
 
 SLOW = timedelta(minutes=15)
 """Work that lasts longer is a failure, as in the alert CopyholdParentNotReady."""
@@ -41,6 +42,11 @@ _WARNINGS = {
     Reason.CLOSED_SINCE_UPGRADE: Urgency.NOTE,
 }
 """The conditions that are findings while they are True."""
+
+_WAITS_SINCE_UPGRADE = (
+    "It has waited since before the upgrade, so it also waits for failures in single namespaces."
+    " Fix the dependency, or edit the spec of this parent."
+)
 
 
 def parent_findings(parent: Parent, now: datetime) -> Iterator[Finding]:
@@ -162,4 +168,5 @@ def _unready(parent: Parent, targets: ListedTargets, now: datetime, *, awaits_us
     units = [unit for unit, standing in unit_standings(parent.status).items() if standing.state is State.FAILED]
     if is_blocked or failed or units or not awaits_user:
         finding = of_condition(parent, ready, Urgency.FAILED, command, targets.places(() if is_blocked else failed, units))
-        yield replace(finding, failures=failures_in(parent.status))
+        remedy = _WAITS_SINCE_UPGRADE if reason == Reason.DEPENDENCY_NOT_READY and stalled_at_upgrade(parent) else ""
+        yield replace(finding, failures=failures_in(parent.status), remedy=remedy)

@@ -1,11 +1,13 @@
-"""Reads from Argo CD's metadata whether the deletion of an Application keeps its resources."""
+"""Reads Argo CD's Applications, and its annotations on the objects that it syncs."""
 
 from collections.abc import Iterable
 
-from apis.meta import Manifest
+from apis.meta import Key, Manifest, text_at
 
 TRACKING_ID = "argocd.argoproj.io/tracking-id"
 CASCADE_FINALIZER = "resources-finalizer.argocd.argoproj.io"
+COMPARE_OPTIONS = "argocd.argoproj.io/compare-options"
+INCLUDE_MUTATIONS = "IncludeMutationWebhook=true"
 
 
 def application_of(manifest: Manifest) -> tuple[str, str]:
@@ -17,6 +19,17 @@ def application_of(manifest: Manifest) -> tuple[str, str]:
     instance = annotations.get(TRACKING_ID, "").partition(":")[0]
     namespace, _, name = instance.rpartition("_")
     return namespace, name
+
+
+def resources_of(application: Manifest) -> set[Key]:
+    """The objects that an Application syncs."""
+    listed = (application.get("status") or {}).get("resources") or ()
+    return {Key(*(each.get(name, "") for name in ("group", "kind", "namespace", "name"))) for each in listed}
+
+
+def includes_mutations(application: Manifest) -> bool:
+    """Whether the Application's server-side diff shows the removal of a field that has a default."""
+    return INCLUDE_MUTATIONS in map(str.strip, text_at(application, "metadata", "annotations", COMPARE_OPTIONS).split(","))
 
 
 def keeps_resources(candidates: Iterable[Manifest]) -> bool:

@@ -9,6 +9,9 @@ from apis.kind import Parent
 from apis.meta import GENERATED, Manifest
 from policy.tenancy import labels_of
 
+EARLIER_OUTPUT = f"app.kubernetes.io/managed-by,!{GENERATED}"
+"""A label selector that includes all such objects. Helm overwrites the value of the first label."""
+
 
 def is_earlier_output(generated: Manifest) -> bool:
     """Whether an earlier release has printed this generated role or binding."""

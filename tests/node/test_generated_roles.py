@@ -1,4 +1,4 @@
-"""The parents, generated roles and Active exception from the commands of release 0.5.0 survive an upgrade."""
+"""The parents, generated roles and Active exception from the commands of an earlier release survive an upgrade."""
 
 from pathlib import Path
 
@@ -42,9 +42,9 @@ def assert_copies(api: Api, data: dict[str, str]) -> None:
     eventually(lambda: api.get(COPY).expect(200).body["data"] == data, timeout=90)
 
 
-@pytest.mark.parametrize("release", ["0.5.0"], indirect=True)
+@pytest.mark.parametrize(("release", "has_roles"), [("0.5.0", True), ("0.6.0", False)], indirect=["release"])
 def test_the_checklist_of_the_upgrade_keeps_the_targets_and_the_exception_ends(
-    release: tuple[Path, Image], cluster: Cluster, chart: Path
+    release: tuple[Path, Image], cluster: Cluster, chart: Path, *, has_roles: bool
 ) -> None:
     released_chart, released = release
     source, api = released_chart.parents[1], cluster.api
@@ -58,7 +58,7 @@ def test_the_checklist_of_the_upgrade_keeps_the_targets_and_the_exception_ends(
     cluster.copyhold("permit", "approve", EXCEPTION, "-n", NAMESPACE, "--as", "bob", "--yes", "--wait", source=source)
     eventually(lambda: has_pods(api, "50"))
     before = contents(api)
-    assert generated_roles(api)
+    assert bool(generated_roles(api)) is has_roles
 
     cluster.helm("upgrade", str(chart), "--reset-then-reuse-values")
     cluster.wait_for_rollout()

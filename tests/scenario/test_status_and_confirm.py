@@ -14,8 +14,10 @@ from apis.kind import Parent, find
 from apis.meta import CONFIRM_PRUNE, GROUP, PROMOTE_ROLLOUT
 from manager.cli.commands import main
 from policy.findings.collect import findings
+from policy.kube.argocd import COMPARE_OPTIONS, INCLUDE_MUTATIONS, TRACKING_ID
 from tests.scenario.removal.manifests import CONFIRM, REFUSED, claim, deleted, exists, once, reports
 from tests.support.api import eventually, ref
+from tests.support.library import define, definition
 from tests.support.rollouts import CANARY, PRODUCTION, Rollouts, copy_of, running, version
 from tests.support.scenario.withdrawn import withdrawn
 from tests.support.servers import REAL
@@ -228,3 +230,21 @@ def test_a_watch_prints_each_change_until_it_is_interrupted(stage, user, tmp_pat
         finally:
             process.send_signal(signal.SIGTERM)
     assert process.returncode == 0
+
+
+@pytest.mark.e2e
+def test_an_application_of_argo_cd_is_a_note_until_it_includes_mutations(stage, user):
+    stage.manager(patience=0)
+    parent = once(stage, "p", group(config_map("c", namespace=stage.home)))
+    crd = definition("Application", {"type": "object", "x-kubernetes-preserve-unknown-fields": True}, subresources={})
+    crd["metadata"]["name"], crd["spec"]["group"] = "applications.argoproj.io", "argoproj.io"
+    define(stage.api, crd)
+    synced = {"group": GROUP, "kind": parent["kind"], "name": parent["metadata"]["name"]}
+    application = ref("argoproj.io/v1", "Application", "tenants", stage.home)
+    stage.create(application | {"spec": {}, "status": {"resources": [synced]}})
+    stage.api.merge_patch(parent, {"metadata": {"annotations": {TRACKING_ID: "tenants:p"}}}).expect(200)
+
+    note = user.finds(parent, "UpgradeIncomplete")
+    assert note["command"] == f"kubectl edit applications.argoproj.io/tenants -n {stage.home}"
+    stage.api.merge_patch(application, {"metadata": {"annotations": {COMPARE_OPTIONS: INCLUDE_MUTATIONS}}}).expect(200)
+    assert json.loads(user.run(f"status gtr/{synced['name']} -o json", None))["findings"] == []

@@ -14,12 +14,14 @@ from manager.client.install.leftovers import Leftovers
 from manager.client.overview.controller_health import ControllerHealth, Health
 from manager.client.overview.namespace_view import NamespaceView
 from manager.client.overview.subjects import Source
+from manager.client.overview.upgrade import UpgradeObjects
 from policy.findings.abandoned import abandoned_findings
 from policy.findings.accounts import RoleBindings, account_findings
 from policy.findings.collect import findings
 from policy.findings.coverage import Coverage
 from policy.findings.finding import Finding, Urgency
 from policy.findings.left_data import left_findings
+from policy.findings.upgrade import application_findings, role_findings
 from policy.kube.timestamps import format_time
 
 FAILED = 4
@@ -35,6 +37,14 @@ class Omission(NamedTuple):
     only: str
 
 
+class Related(NamedTuple):
+    """The objects of other kinds that the findings need. They are not watched."""
+
+    left: Leftovers
+    bindings: RoleBindings
+    upgrade: UpgradeObjects
+
+
 @value_class
 class Report:
     """`checked` counts the objects by their noun."""
@@ -47,6 +57,7 @@ class Report:
     namespace: NamespaceView | None = None
     coverages: Sequence[Coverage] = ()
     may_miss_data: bool = False  # the user cannot list all kinds, in which deleted parents may have left targets
+    may_miss_upgrade: bool = False  # the user cannot list the generated bindings, or Argo CD's Applications
 
     @property
     def exit_code(self) -> int:
@@ -64,6 +75,7 @@ class Report:
             "findings": list(map(_document, self.findings)),
             "omitted": [{"kind": str(each.kind), "exceptNamespace": each.only} for each in self.omissions],
             "leftBehindComplete": not self.may_miss_data,
+            "upgradeChecked": not self.may_miss_upgrade,
         }
         return (
             document if self.namespace is None else document | {"namespace": _namespace_document(self.namespace, self.coverages)}
@@ -78,22 +90,25 @@ def report_of(
     view: NamespaceView | None = None,
     coverages: Sequence[Coverage] = (),
     *,
-    left: Leftovers,
-    bindings: RoleBindings,
+    related: Related,
 ) -> Report:
     """The report for a namespace, or for all."""
+    left, bindings, upgrade = related
     subjects = [subject for source in sources for subject in source.subjects]
     counts = Counter(_noun(subject.kind) for subject in subjects)
     omitted = (each for each in sources if each.listing is None or (each.namespace and not each.name))
     omissions = [Omission(source.kind, source.namespace) for source in omitted]
     searched, is_complete = left.data.namespace, not left.data.failures
+    steps = (*role_findings(subjects, upgrade.bindings), *application_findings(subjects, upgrade.applications))
     others = (
         *left_findings(left.data.objects, searched, is_complete=is_complete),
         *abandoned_findings(left.locked, searched, left.own, is_administrator=left.is_administrator, is_complete=is_complete),
         *account_findings(subjects, bindings),
+        *(step for step in steps if step.concerns(namespace)),
     )
     found = findings(subjects, now, namespace, coverages, others)
-    return Report(controller, {noun: counts[noun] for noun in _NOUNS}, found, omissions, now, view, coverages, not is_complete)
+    checked = {noun: counts[noun] for noun in _NOUNS}
+    return Report(controller, checked, found, omissions, now, view, coverages, not is_complete, not upgrade.is_complete)
 
 
 def _namespace_document(view: NamespaceView, coverages: Sequence[Coverage]) -> Manifest:

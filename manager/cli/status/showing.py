@@ -15,7 +15,7 @@ from apis.reasons import Reason
 from apis.values import value_class
 from manager.cli.common import connect, put
 from manager.cli.signals import until_signal
-from manager.cli.status.report import Report, report_of
+from manager.cli.status.report import Related, Report, report_of
 from manager.cli.status.text import lines
 from manager.client.install.left_data import find_left_data
 from manager.client.install.leftovers import Leftovers, find_leftovers
@@ -23,10 +23,10 @@ from manager.client.overview.account_users import read_role_bindings
 from manager.client.overview.controller_health import read_health
 from manager.client.overview.namespace_view import read_namespace, read_records
 from manager.client.overview.subjects import Source, read_sources
+from manager.client.overview.upgrade import read_upgrade_objects
 from manager.common.frontends import report_retry
 from manager.kube.client import ApiCluster
 from manager.kube.clock import ServerTime
-from policy.findings.accounts import RoleBindings
 from policy.findings.collect import KINDS
 
 PERIOD = 10.0
@@ -51,14 +51,15 @@ async def show_status(request: Request, kubeconfig: str | None, context: str | N
     now = ServerTime(lambda: datetime.now(UTC), time.monotonic)
     async with connect(kubeconfig, context, heard=now.heard, allow_as=True) as cluster:
         sources = await _read(cluster, request)
-        left = await _read_left(cluster, sources, request)
+        related = await _read_related(cluster, sources, request)
+        left = related.left
         if request.name and not (left.data.objects or left.locked) and not any(source.objects for source in sources):
             kind, place = sources[0].kind, f" in namespace {sources[0].namespace}" if sources[0].kind.namespaced else ""
             raise Gone(f"{kind.kind} {sources[0].name} does not exist{place}: correct the argument")
         if request.watch:
-            await until_signal(_watch(cluster, sources, left, request, now))
+            await until_signal(_watch(cluster, sources, related, request, now))
             return 0
-        report = await _report(cluster, sources, left, await _read_bindings(cluster, sources, request), request, now())
+        report = await _report(cluster, sources, related, request, now())
     _print(report, request)
     return report.exit_code
 
@@ -90,9 +91,13 @@ async def _read_left(cluster: ApiCluster, sources: list[Source], request: Reques
     return left.of(Parent.named(source.kind, source.namespace, source.name))
 
 
-async def _read_bindings(cluster: ApiCluster, sources: list[Source], request: Request) -> RoleBindings:
+async def _read_related(cluster: ApiCluster, sources: list[Source], request: Request) -> Related:
     subjects = [subject for source in sources for subject in source.subjects]
-    return await read_role_bindings(cluster, subjects, request.namespace)
+    return Related(
+        await _read_left(cluster, sources, request),
+        await read_role_bindings(cluster, subjects, request.namespace),
+        await read_upgrade_objects(cluster, sources),
+    )
 
 
 def _readable(sources: list[Source], namespace: str) -> list[Source]:
@@ -104,20 +109,17 @@ def _readable(sources: list[Source], namespace: str) -> list[Source]:
     raise Blocked(Reason.FORBIDDEN, f"you may not list {what}: ask for the role copyhold-auditor")
 
 
-async def _report(
-    cluster: ApiCluster, sources: list[Source], left: Leftovers, bindings: RoleBindings, request: Request, now: datetime
-) -> Report:
+async def _report(cluster: ApiCluster, sources: list[Source], related: Related, request: Request, now: datetime) -> Report:
     health, namespace = await read_health(cluster, now), request.namespace
     if not namespace or request.name:
-        return report_of(health, sources, namespace, now, left=left, bindings=bindings)
+        return report_of(health, sources, namespace, now, related=related)
     view = await read_namespace(cluster, namespace)
     subjects = [subject for source in sources for subject in source.subjects]
     coverages = await view.coverages(subjects, partial(read_records, cluster, namespace=namespace))
-    return report_of(health, sources, namespace, now, view, coverages, left=left, bindings=bindings)
+    return report_of(health, sources, namespace, now, view, coverages, related=related)
 
 
-async def _watch(cluster: ApiCluster, sources: list[Source], left: Leftovers, request: Request, now: ServerTime) -> None:
-    bindings = await _read_bindings(cluster, sources, request)
+async def _watch(cluster: ApiCluster, sources: list[Source], related: Related, request: Request, now: ServerTime) -> None:
     changed = asyncio.Event()
     readable = (source for source in sources if source.listing is not None)
     tasks = [asyncio.create_task(source.watch(cluster, changed.set, report_retry)) for source in readable]
@@ -127,9 +129,8 @@ async def _watch(cluster: ApiCluster, sources: list[Source], left: Leftovers, re
             changed.clear()
             try:
                 if time.monotonic() >= searched + PERIOD:  # it lists every kind
-                    bindings = await _read_bindings(cluster, sources, request)
-                    left, searched = await _read_left(cluster, sources, request), time.monotonic()
-                report = await _report(cluster, sources, left, bindings, request, now())
+                    related, searched = await _read_related(cluster, sources, request), time.monotonic()
+                report = await _report(cluster, sources, related, request, now())
             except Unavailable as problem:
                 report_retry(problem)
             else:

@@ -53,6 +53,8 @@ def _without_findings(report: Report) -> Iterator[Line]:
         unchecked.append("the objects that you may not list")
     elif report.may_miss_data:
         unchecked.append("the targets of deleted parents, in the kinds that you cannot list")
+    if report.may_miss_upgrade and not report.omissions:
+        unchecked.append("whether roles or Applications need a step of the upgrade")
     if report.namespace is not None and report.namespace.gap:
         unchecked.append("which parents select the namespace")
     if unfinished := sum(each.is_open for each in report.coverages):

@@ -1,9 +1,15 @@
 """The generated roles and the exception of a release keep working. `record.py` in this folder writes `roles.tar.xz`."""
 
+import json
+
 import pytest
+import yaml
+from click.testing import CliRunner
 
 from apis.meta import ACCOUNTS_NAMESPACE
 from manager.app.inprocess import rest
+from manager.cli.commands import main
+from policy.rbac.generated import ENDS_WITH_PARENT
 from tests.compatibility.folder import name, unpack
 from tests.compatibility.record_data import is_ready, permit, reaches
 from tests.compatibility.recordings import each_release
@@ -159,3 +165,28 @@ def test_the_next_apply_replaces_the_roles_and_the_next_copy_moves_the_account_a
     assert upgraded.written(upgraded.opened.targets()) <= {"Secret blog/db"}  # an annotation of the copy names the ServiceAccount
     assert all(is_ready(api, parent_in(stored, start)) for start in COMMANDS)
     end_exception(upgraded)
+
+
+def test_status_names_the_parents_whose_roles_are_in_files_until_its_command_has_replaced_them(upgraded, recording):
+    api, stored = upgraded.api, upgraded.opened.stored
+
+    def copyhold(line):
+        result = CliRunner().invoke(main, [*line.split()[1:], "--kubeconfig", str(upgraded.opened.kubeconfig)])
+        assert result.stdout, result.output
+        return result.stdout
+
+    def notes():
+        found = json.loads(copyhold("copyhold status -o json"))["findings"]
+        return {each["name"]: each["command"] for each in found if each["reason"] == "UpgradeIncomplete"}
+
+    assert len(notes()) == (len(COMMANDS) if recording.parent.name == "0.5.0" else 0)  # it did not annotate its roles
+    run(upgraded.opened.kubeconfig, *COMMANDS["copy-db"])
+    in_files = ("baseline", "settings", "more-pods")
+    for role in (role for start in in_files for role in roles_in(stored, start)):  # only `copyhold apply` sets the annotation
+        api.merge_patch(role, {"metadata": {"annotations": {ENDS_WITH_PARENT: None}}}).expect(200)
+    commands = notes()
+    assert commands.keys() == set(in_files)
+    for command in commands.values():
+        for manifest in yaml.safe_load_all(copyhold(command)):
+            api.apply(manifest, manager="kubectl", force=True).expect(200, 201)
+    assert notes() == {}

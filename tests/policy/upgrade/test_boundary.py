@@ -11,6 +11,7 @@ EXCEPTIONS = {
     "apis/stakater/v2status.py": "the descriptions of CRD fields",
     "apis/reasons.py": "the meanings of two reasons",
     "manager/reconcile/reporting/report.py": "a message",
+    "policy/findings/upgrade.py": "a message",
     "policy/permits/phases/conditions.py": "a message",
     "policy/permits/revocation/leftovers.py": "a message",
     "policy/stakater/v2template.py": "two messages",

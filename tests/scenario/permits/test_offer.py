@@ -1,5 +1,6 @@
 """`copyhold permit offer` writes all that a first permit needs, and `copyhold delete` removes it."""
 
+import json
 import shlex
 from datetime import UTC, datetime, timedelta
 
@@ -130,6 +131,30 @@ def test_a_commit_removes_the_automatic_approval_that_the_command_has_written(pe
     api.apply(exported, manager=argo["manager"], force=True).expect(200)
     del exported["spec"]["approvals"][field]
     assert not api.apply(exported, manager=argo["manager"], force=True).expect(200).body["spec"]["approvals"].get(field)
+
+
+@pytest.mark.essential
+def test_status_names_an_offer_that_kubectl_shares_with_argo_cd_until_its_fields_are_released(permits, terminal):
+    """The command of release 0.6.0 wrote its offers with a server-side apply."""
+    api = permits.stage.api
+    terminal.offer(f"-n {terminal.shop} --auto oncall --to devs --approvers sre --export")
+    (exported,) = (each for each in yaml.safe_load_all(terminal.result.stdout) if each["kind"] == terminal.template["kind"])
+
+    def commands():
+        result = CliRunner().invoke(main, ["status", "-o", "json", "--kubeconfig", terminal.kubeconfig])
+        found = [each for each in json.loads(result.stdout)["findings"] if each["name"] == terminal.name]
+        return [each["command"] for each in found if each["reason"] == "UpgradeIncomplete"]
+
+    for manager in ("kubectl", "argocd-controller"):
+        assert not commands()
+        api.apply(exported, manager=manager, force=True).expect(200, 201)
+    del exported["spec"]["approvals"]["autoIf"]
+    assert "autoIf" in api.apply(exported, manager="argocd-controller", force=True).expect(200).body["spec"]["approvals"]
+
+    [command] = commands()
+    released = api.apply(json.loads(shlex.split(command)[1]), manager="kubectl").expect(200).body["spec"]
+    assert (released["approvals"].get("autoIf"), len(released["resources"])) == (None, 1)
+    assert not commands()
 
 
 def test_a_second_run_adds_a_namespace_and_a_replacement_withdraws_people(permits, terminal):
