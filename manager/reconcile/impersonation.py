@@ -1,5 +1,6 @@
 """Checks that the controller may impersonate a parent's ServiceAccount. A reconcile that writes nothing would not notice."""
 
+from collections import Counter
 from math import inf
 
 from apis.intent import Identity
@@ -16,15 +17,22 @@ class Impersonation:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._allowed: set[Identity] = set()
+        self._reviews = Counter[str]()  # by the name of the ServiceAccount
         self._valid_until = -inf
 
     async def is_allowed(self, account: Identity, now: float, *, fresh: bool) -> bool:
         """With `fresh`, no earlier answer counts. Raises Unavailable."""
         if now >= self._valid_until:
-            self._allowed, self._valid_until = set(), now + VALIDITY
-        if fresh or account not in self._allowed:
-            if not await may_impersonate(self._cluster, account):
-                self._allowed.discard(account)
-                return False
-            self._allowed.add(account)
+            self._allowed, self._reviews, self._valid_until = set(), Counter(), now + VALIDITY
+        in_all_namespaces = Identity("", account.name)
+        if not fresh and not self._allowed.isdisjoint((account, in_all_namespaces)):
+            return True
+        if not await may_impersonate(self._cluster, account):
+            self._allowed -= {account, in_all_namespaces}
+            return False
+        self._allowed.add(account)
+        # Tenants usually share a name, such as copyhold-runner. If a name comes again, one review may answer for all of them.
+        self._reviews[account.name] += 1
+        if self._reviews[account.name] == 2 and await may_impersonate(self._cluster, in_all_namespaces):
+            self._allowed.add(in_all_namespaces)
         return True
