@@ -4,7 +4,7 @@ import orjson
 
 from apis.meta import Manifest
 from policy.kube.argocd import application_of
-from policy.ssa.entries import Entries, entries_of, granted
+from policy.ssa.entries import Entries, entries_of, granted, is_own
 from policy.ssa.field_sets import ANNOTATIONS, Field, Fields, as_tree, fields_of, with_ancestors
 from policy.ssa.field_values import value_at, without_fields
 from policy.ssa.payload import LAST_APPLIED, SERVER_SET, normalise
@@ -167,4 +167,4 @@ def _is_secret(manifest: Manifest) -> bool:
 
 
 def _is_own(entry: Manifest) -> bool:
-    return (entry.get("manager"), entry.get("operation")) == (FIELD_MANAGER, "Apply") and not entry.get("subresource")
+    return is_own(entry, FIELD_MANAGER)

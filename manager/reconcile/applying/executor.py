@@ -20,6 +20,7 @@ from manager.reconcile.target_hooks import target_hooks_of
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
 from policy.plan.order import Plan, steps
 from policy.plan.records import settle
+from policy.ssa.entries import version_test
 
 
 async def execute(options: ExecuteOptions, plan: Plan) -> AsyncIterator[Outcome]:
@@ -135,7 +136,7 @@ async def _renew_entries(options: ExecuteOptions, owner: Owner, decision: Decisi
     actor = actor_for(owner)
     found = await read_metadata(options.cluster, resource, key, actor)
     metadata = found["metadata"] if found is not None else {}
-    operations = [{"op": "test", "path": "/metadata/resourceVersion", "value": metadata.get("resourceVersion")}]
+    operations = [version_test(metadata.get("resourceVersion", ""))]
     for index, entry in enumerate(metadata.get("managedFields") or []):
         if not await _is_served(options, entry["apiVersion"], key.kind):
             path = f"/metadata/managedFields/{index}/apiVersion"

@@ -13,7 +13,7 @@ from apis.reasons import Reason
 from policy.kube.timestamps import parse_time
 from policy.kube.velero import RESTORE_LABEL, is_restored_by_velero
 from policy.plan.decide import Decision, Verb
-from policy.ssa.entries import PATCHER, below, entries_of, predates_object
+from policy.ssa.entries import PATCHER, below, entries_of, predates_object, with_entries
 from policy.ssa.ownership import applied_by, field_manager
 from policy.ssa.payload import Desired
 from policy.ssa.writers import WIPED
@@ -79,7 +79,7 @@ def is_restored(parent: Parent) -> bool:
 
 def arrives_restored(kind: Kind, sent: Manifest) -> bool:
     """`is_restored` for the manifest of a create, whose managedFields may be those of the backup."""
-    return is_restored(Parent(kind, sent | {"metadata": sent["metadata"] | {"managedFields": []}}))
+    return is_restored(Parent(kind, with_entries(sent, [])))
 
 
 def was_restored(target: Manifest) -> bool:
