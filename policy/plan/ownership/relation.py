@@ -54,9 +54,9 @@ def relation_of(item: Item, owner: Owner) -> Relation:
     live = item.live
     if live is None:
         return Relation.ABSENT
-    if item.peers and item.proving(Proof.EXCLUDES):
+    if item.proving(Proof.EXCLUDES):
         return Relation.EXCLUDED
-    if item.peers and item.proving(Proof.YIELDS):
+    if item.proving(Proof.YIELDS):
         return Relation.OF_SELECTOR
     if is_managed(item, owner) and not _has_left_to_platform(item):
         return Relation.EDITED if item.is_edited else _to_own_object(item, owner)
