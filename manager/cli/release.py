@@ -163,7 +163,7 @@ async def _release_many(cluster: ApiCluster, namespace: str, parent: str, *, del
     from manager.client.install.release_all import clean_up, remedies, select
     from manager.client.install.search import search
     from policy.plan.messages.failures import counted
-    from policy.removal.left_behind import Cleanup
+    from policy.removal.cleanup import Cleanup
 
     found = await search(cluster, f"{PARENT_PREFIX}{parent}" if parent else MANAGED, namespace)
     with _needing_administrator():

@@ -9,7 +9,7 @@ from policy.findings.finding import Finding, Places, Urgency
 from policy.plan.messages.failures import counted, some
 from policy.plan.ownership.restore import was_restored
 from policy.removal.abandoned import AbandonedObject
-from policy.removal.left_behind import explain_command, release_command
+from policy.removal.cleanup import explain_command, release_command
 
 _LISTED = 50
 

@@ -6,7 +6,7 @@ from apis.instance_keys import OUTPUT_FINALIZER
 from apis.kind import Parent
 from apis.meta import PROTECTED, Key, Manifest
 from policy.kube.velero import restore_advice
-from policy.removal.left_behind import release_command
+from policy.removal.cleanup import release_command
 from policy.ssa.origin import origins
 from policy.ssa.ownership import is_library, summarize
 

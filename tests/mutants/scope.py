@@ -86,7 +86,7 @@ SCOPE = {
     "policy.upgrade.parents": "stalled_at_upgrade",
     "policy.plan.writing.recreation": "*",
     "policy.plan.writing.rejections": "recreates",
-    "policy.removal.left_behind": "cleanup_of",
+    "policy.removal.cleanup": "cleanup_of",
     "policy.removal.left_data": "left_object left_digest kept_containers",
     # Who approves temporary access.
     "policy.permits.approval.approvals": "*",

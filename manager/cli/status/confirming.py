@@ -23,8 +23,8 @@ from manager.controller.cache import is_ready
 from manager.kube.client import ApiCluster
 from policy.overview.confirming import Confirmation, left_confirmation
 from policy.plan.messages.failures import counted, some
+from policy.removal.cleanup import delete_command
 from policy.removal.confirmations import confirm_command
-from policy.removal.left_behind import delete_command
 
 
 @value_class

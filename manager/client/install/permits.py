@@ -36,7 +36,7 @@ from policy.permits.phases.schedule import holds
 from policy.permits.revocation.leftovers import decide_leftover
 from policy.plan.decide import Decision, Item, Owner, Verb, decide
 from policy.plan.ownership.peers import Peer
-from policy.removal.left_behind import release_command
+from policy.removal.cleanup import release_command
 from policy.ssa.ownership import observe
 from policy.ssa.permit_marks import PermitMarks, permit_marks
 

@@ -22,8 +22,8 @@ from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.reconcile.pruning.contents import live_contents
 from policy.plan.messages.failures import some
+from policy.removal.cleanup import Cleanup, cleanup_of, delete_command
 from policy.removal.containers import containers_of, is_container
-from policy.removal.left_behind import Cleanup, cleanup_of, delete_command
 from policy.ssa.ownership import applied_by, is_library
 
 

@@ -39,7 +39,7 @@ from policy.permits.revocation.leftovers import awaits_entries, decide_leftover,
 from policy.permits.succession import grants_access
 from policy.plan.decide import Decision, Item, Owner, Verb
 from policy.plan.ownership.peers import Peer, Proof
-from policy.removal.left_behind import release_command
+from policy.removal.cleanup import release_command
 from policy.ssa.ownership import Live, observe
 from policy.ssa.permit_marks import PermitMarks, permit_marks
 

@@ -18,7 +18,7 @@ from policy.permits.revocation.leftovers import UNKNOWN_FIELDS
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.messages.failures import some
 from policy.plan.ownership.peers import Proof
-from policy.removal.left_behind import release_command
+from policy.removal.cleanup import release_command
 from policy.ssa.entries import pinned
 from policy.ssa.field_values import differences
 from policy.ssa.ownership import Live, observe

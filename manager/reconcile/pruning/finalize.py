@@ -25,9 +25,9 @@ from policy.plan.deletion import ORPHANING
 from policy.plan.messages.denials import see_rbac
 from policy.plan.messages.failures import some
 from policy.plan.writing.cordon import cordon
+from policy.removal.cleanup import describe, release_command
 from policy.removal.confirmations import confirmed_records
 from policy.removal.evidence import leaves_data
-from policy.removal.left_behind import describe, release_command
 
 FINALIZER_WAIT = 60.0
 """Seconds for which a parent that leaves its data behind waits for the finalizers of its deleted targets."""

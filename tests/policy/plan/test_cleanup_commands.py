@@ -3,7 +3,7 @@
 import pytest
 
 from apis.meta import ACCOUNT_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Key
-from policy.removal.left_behind import NOTE_BYTES, Cleanup, cleanup_of, describe, release_command
+from policy.removal.cleanup import NOTE_BYTES, Cleanup, cleanup_of, describe, release_command
 
 
 @pytest.mark.parametrize(
