@@ -10,39 +10,51 @@ import pytest
 
 from manager.cli.commands import main
 from tests.docs.console import CLUSTER, Step, Terminal, sections, shows, steps
-from tests.docs.pages import DOCS, PAGES, README, ROOT, Block, blocks
+from tests.docs.pages import DOCS, PAGES, ROOT, Block, blocks
 from tests.support.docs.commands import environment, follow
+from tests.support.docs.installed import EXEMPT, WITH_COMMANDS, has_exemption, installed_steps
 from tests.support.embedded import EmbeddedServer
 
 __all__ = ["environment"]
 
 
-# tests/node/test_tutorial.py runs the Helm tutorial, which needs a real control plane. test_recipes.py runs the recipes,
-# test_kyverno_page.py its guide, and test_readme.py the README.
-RUN_ELSEWHERE = ("helm-install.md", "recipes.md", "copy-secret.md", "baseline.md", "restart.md", "kyverno.md")
-RUN = [page for page in PAGES if list(steps(page.read_text())) and page.name not in RUN_ELSEWHERE and page != README]
+def on_the_embedded_cluster(page: str) -> bool:
+    """Whether a run proves more than that of test_production_values.py. test_readme.py runs the README."""
+    starts_cluster = any(step.command.startswith(CLUSTER) for step in steps(WITH_COMMANDS[page]))
+    return (starts_cluster or has_exemption(page)) and page != "README.md"
+
+
+def marks(page: str) -> list[pytest.MarkDecorator]:
+    """The READMEs of the examples are sampled, because tests/examples runs each example on the embedded cluster too."""
+    sampled = [pytest.mark.sampled(3)] if page.startswith("examples/") and not has_exemption(page) else []
+    return [pytest.mark.soak, *sampled] if "/" in page else []
 
 
 @pytest.mark.e2e
 @pytest.mark.parametrize(
-    "page",
-    [pytest.param(page, marks=() if page.parent == ROOT else pytest.mark.soak) for page in RUN],
-    ids=lambda page: str(page.relative_to(ROOT)),
+    "name", [pytest.param(page, marks=marks(page)) for page in WITH_COMMANDS if on_the_embedded_cluster(page)]
 )
-def test_the_commands_of_a_page_run(page: Path, environment: dict[str, str], tmp_path: Path) -> None:
+def test_the_commands_of_a_page_run(name: str, environment: dict[str, str], tmp_path: Path) -> None:
     """A tutorial is one session in an empty folder. On other pages, each section starts with an empty cluster."""
+    page = ROOT / name
     tutorial = page.parent.name == "tutorials" or page.name == "exceptions.md"  # its examples share a baseline
     for section in sections(page.read_text(), whole=tutorial):
         starts_cluster = any(isinstance(step, Step) and step.command.startswith(CLUSTER) for step in section)
         folder = tmp_path / f"from-line-{section[0].line}"
         folder.mkdir()
-        for name in () if tutorial else ("deploy", "examples"):
-            (folder / name).symlink_to(ROOT / name)
+        for linked in () if tutorial else ("deploy", "examples"):
+            (folder / linked).symlink_to(ROOT / linked)
         with nullcontext() if starts_cluster else EmbeddedServer() as server:
             cluster = {"KUBECONFIG": str(server.access.kubeconfig(tmp_path / "kubeconfig"))} if server is not None else {}
             with closing(Terminal(ROOT if page.parent == ROOT else folder, environment | cluster, tmp_path)) as terminal:
                 for step in section:
                     follow(terminal, step)
+
+
+@pytest.mark.parametrize("place", EXEMPT)
+def test_an_exemption_names_a_page_or_a_section_that_exists(place: str) -> None:
+    page, _, heading = place.partition("#")
+    assert (f"\n## {heading}\n" if heading else "") in WITH_COMMANDS[page]
 
 
 def test_the_commands_and_flags_in_blocks_that_do_not_run_exist() -> None:
@@ -114,6 +126,14 @@ def test_a_command_can_have_several_lines(command: str) -> None:
 def test_sections_are_split_at_headings_and_keep_line_numbers() -> None:
     found = list(sections(f"# Page\n{PAGE}## Second\n```console\n$ three\n```\n"))
     assert [[(step.command, step.line) for step in section] for section in found] == [[("one", 4), ("two", 8)], [("three", 15)]]
+
+
+def test_a_reader_with_a_cluster_runs_what_the_page_names_instead_of_copyhold_up() -> None:
+    page = "```console\n$ copyhold up\n$ copyhold up --load demo\n$ last\n```\n"
+    advice = "With a cluster, run `first` instead of\n`copyhold up`. Then run `second`."
+    assert list(installed_steps(page + advice)) == [Step("first", (), 3), Step("second", (), 3), Step("last", (), 4)]
+    with pytest.raises(AssertionError, match="line 3: say what to run"):
+        list(installed_steps(page))
 
 
 def test_a_tutorial_is_one_session_with_its_files() -> None:

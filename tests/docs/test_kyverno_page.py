@@ -1,14 +1,13 @@
 """The guide for Kyverno's users works with the production values, and Copyhold behaves as its tables say."""
 
-from contextlib import closing
-
 import pytest
 
 from tests.deploy.conftest import helm as helm
-from tests.docs.console import Terminal, sections
+from tests.docs.console import sections
 from tests.docs.pages import DOCS
 from tests.support.docs.commands import environment as environment
 from tests.support.docs.production import production as production
+from tests.support.docs.production import terminal_for
 
 GENERATED = """
 ```console
@@ -53,7 +52,6 @@ own
 @pytest.mark.soak
 def test_the_rewritten_rules_behave_as_the_guide_says(production, environment, tmp_path):
     [steps] = sections(GENERATED + (DOCS / "guides/kyverno.md").read_text() + CLAIMS, whole=True)
-    cluster = {"KUBECONFIG": str(production.kubeconfig(tmp_path / "kubeconfig"))}
-    with closing(Terminal(tmp_path, environment | cluster, tmp_path)) as terminal:
+    with terminal_for(production, environment, tmp_path) as terminal:
         for step in steps:
             terminal.run(step)

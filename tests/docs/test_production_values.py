@@ -1,45 +1,91 @@
-"""The main guides work on the real API server, with the permissions and flags of the chart's production values."""
+"""Every page works on the real API server, with the permissions and flags of the chart's production values."""
 
-from contextlib import closing
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from tests.deploy.conftest import helm as helm
-from tests.docs.console import CLUSTER, Step, Terminal, sections
-from tests.docs.pages import DOCS
+from tests.docs.console import steps
+from tests.docs.pages import ROOT
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
+from tests.support.deploy.release import CONFIG_MAPS
 from tests.support.docs.commands import environment as environment
-from tests.support.docs.production import NAMESPACE, production
+from tests.support.docs.installed import WITH_COMMANDS, installed_steps, without_exemptions
+from tests.support.docs.production import NAMESPACE, production_cluster, terminal_for
+from tests.support.docs.production import production as production
 from tests.support.docs.recipes import follow_recipes
+from tests.support.helm import Helm
 from tests.support.rbac import allowed
-
-__all__ = ["production"]
 
 pytestmark = pytest.mark.soak
 
 VERSION, RBAC = "copyhold.dev/v1alpha1", "rbac.authorization.k8s.io/v1"
 ENFORCE = "pod-security.kubernetes.io/enforce"
-GUIDES = ("copy-secret.md", "baseline.md", "emergency-access.md", "exceptions.md", "restart.md")
+
+OWN_TEST = (
+    "README.md",  # test_readme.py
+    "docs/guides/copy-secret.md",  # with the recipes
+    "docs/guides/kyverno.md",  # test_kyverno_page.py
+    "docs/guides/recipes.md",  # below
+    "docs/tutorials/helm-install.md",  # tests/node/test_tutorial.py
+)
+"""The pages that another test runs with the production values."""
+
+SHARING = ("examples/", "docs/guides/capsule.md", "docs/guides/examples.md", "docs/reference/cel.md")
+"""The pages that share one cluster, because they use no cluster or only the namespaces of one example."""
+
+EXAMPLE_VALUES = {
+    "families": ["stakater-legacy", "stakater-v1", "stakater-v2"],
+    "templatesV2": {"additionalRules": [CONFIG_MAPS | {"resources": ["configmaps", "services"]}]},
+}
+"""What the READMEs of the examples tell the reader to add to the values."""
+
+RUN = [page for page in WITH_COMMANDS if page not in OWN_TEST and any(steps(without_exemptions(page)))]
 
 
-@pytest.mark.parametrize("guide", GUIDES)
-def test_a_guide_works_with_the_production_values(
-    guide: str, production: Access, environment: dict[str, str], tmp_path: Path
-) -> None:
-    """Each command must succeed or print what the guide shows. The reader has a cluster, and so skips `copyhold up`."""
-    [steps] = sections((DOCS / "guides" / guide).read_text(), whole=True)
-    cluster = {"KUBECONFIG": str(production.kubeconfig(tmp_path / "kubeconfig"))}
-    with closing(Terminal(tmp_path, environment | cluster, tmp_path)) as terminal:
-        for step in steps:
-            if not (isinstance(step, Step) and step.command.startswith(CLUSTER)):
-                terminal.run(step)
+@pytest.fixture(scope="module")
+def shared(kubectl: Path, helm: Helm, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Access]:
+    with production_cluster(kubectl, helm, tmp_path_factory.mktemp("shared"), EXAMPLE_VALUES) as access:
+        yield access
+
+
+def not_ready(api: Api) -> dict[str, object]:
+    """The conditions of each parent that is not Ready, by its name."""
+    found = {}
+    for kind in ("GlobalTenantResource", "TenantResource"):
+        for parent in api.list(VERSION, kind).expect(200).body["items"]:
+            conditions = parent.get("status", {}).get("conditions", [])
+            if not any((each["type"], each["status"]) == ("Ready", "True") for each in conditions):
+                found[parent["metadata"]["name"]] = conditions
+    return found
+
+
+def follow_page(page: str, cluster: Access, environment: dict[str, str], folder: Path) -> None:
+    """Each command must succeed or print what the page shows. At the end, no parent may fail or wait for a confirmation."""
+    folder.mkdir()
+    for name in () if page.startswith("docs/tutorials/") else ("deploy", "examples"):
+        (folder / name).symlink_to(ROOT / name)
+    with Api(cluster.url, cluster.ca, cluster.token) as api, terminal_for(cluster, environment, folder) as terminal:
+        of_other_pages = not_ready(api)
+        for step in installed_steps(without_exemptions(page)):
+            terminal.run(step)
+
+        def all_ready() -> bool:
+            assert {name: why for name, why in not_ready(api).items() if name not in of_other_pages} == {}
+            return True
+
+        eventually(all_ready)
+
+
+@pytest.mark.parametrize("page", [page for page in RUN if not page.startswith(SHARING)])
+def test_a_page_works_on_a_new_cluster(page: str, production: Access, environment: dict[str, str], tmp_path: Path) -> None:
+    follow_page(page, production, environment, tmp_path / "reader")
 
 
 def test_the_recipes_work_with_the_production_values(production: Access, environment: dict[str, str], tmp_path: Path) -> None:
-    cluster = {"KUBECONFIG": str(production.kubeconfig(tmp_path / "kubeconfig"))}
-    with closing(Terminal(tmp_path, environment | cluster, tmp_path)) as terminal:
+    with terminal_for(production, environment, tmp_path) as terminal:
         follow_recipes(terminal, production=True)
 
 
@@ -92,3 +138,8 @@ def test_the_controller_ends_an_exception_without_its_runner_and_changes_no_othe
             own = ref("v1", "ConfigMap", name, NAMESPACE)
             eventually(lambda own=own: api.get(own).expect(200))  # the settings follow the shard by up to a second
             attacker.merge_patch(own, {"metadata": {"labels": {"checked": "true"}}}).expect(200)
+
+
+@pytest.mark.parametrize("page", [page for page in RUN if page.startswith(SHARING)])
+def test_a_page_works_beside_the_examples(page: str, shared: Access, environment: dict[str, str], tmp_path: Path) -> None:
+    follow_page(page, shared, environment, tmp_path / "reader")

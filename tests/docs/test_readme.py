@@ -16,6 +16,7 @@ from tests.support.api import Api, ref
 from tests.support.docs.commands import environment as environment
 from tests.support.docs.commands import follow
 from tests.support.docs.production import production as production
+from tests.support.docs.production import terminal_for
 from tests.support.embedded import EmbeddedServer
 from tests.support.helm import Helm
 from tests.support.timeouts import scaled
@@ -81,11 +82,8 @@ def test_the_commands_work_after_make_up(environment: dict[str, str], checkout: 
 
 
 @pytest.mark.soak
-def test_the_commands_work_with_the_production_values(
-    production: Access, environment: dict[str, str], checkout: Path, tmp_path: Path
-) -> None:
-    cluster = {"KUBECONFIG": str(production.kubeconfig(tmp_path / "kubeconfig"))}
-    with closing(Terminal(checkout, environment | cluster, tmp_path)) as terminal:
+def test_the_commands_work_with_the_production_values(production: Access, environment: dict[str, str], checkout: Path) -> None:
+    with terminal_for(production, environment, checkout) as terminal:
         for step in session():
             if not (isinstance(step, Step) and step.command.startswith(CLUSTER)):
                 follow(terminal, step)
