@@ -1,4 +1,4 @@
-"""The Helm tutorial, the chart's notes and the guides work on a real node, with only the chart's permissions."""
+"""The Helm tutorial, the chart's notes and the guides work on a real node, with the production values."""
 
 import os
 import re
@@ -19,7 +19,7 @@ from tests.support.timeouts import scaled
 
 pytestmark = pytest.mark.soak
 
-INSTALL = f"helm install copyhold deploy/chart --namespace {NAMESPACE} --create-namespace"
+INSTALL = f"helm install copyhold deploy/chart -n {NAMESPACE} --create-namespace --values deploy/chart/values-production.yaml"
 
 
 @dataclass
@@ -90,7 +90,7 @@ def test_recipes_work_with_only_the_permissions_from_copyhold_rbac(reader: Reade
     reader.output(INSTALL)
     reader.cluster.wait_for_rollout()
     reader.terminal.environment["PATH"] += os.pathsep + str(Path(sys.executable).parent)
-    follow_recipes(reader.terminal)
+    follow_recipes(reader.terminal, production=True)
 
 
 def test_the_roles_in_the_guides_are_sufficient(reader: Reader) -> None:
