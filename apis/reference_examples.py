@@ -36,8 +36,7 @@ metadata:
   name: viewer
 spec:
   impersonation:
-    namespace: platform
-    name: permit-runner
+    name: viewer
 {_PERMIT_TEMPLATE}""",
     "GlobalTenantResource": """\
 metadata:
@@ -75,7 +74,7 @@ metadata:
   namespace: solar-dev
 spec:
   impersonation:
-    name: permit-runner
+    name: copyhold-runner
 {_PERMIT_TEMPLATE}""",
     "TargetRecord": """\
 metadata:
@@ -108,7 +107,7 @@ metadata:
   namespace: solar-dev
 spec:
   serviceAccount:
-    name: deployer
+    name: copyhold-runner
   resources:
   - namespacedItems:
     - apiVersion: v1

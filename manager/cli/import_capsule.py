@@ -91,10 +91,10 @@ def capsule(names: tuple[str, ...], hand_over: tuple[str, ...], **given: Any) ->
 
     \b
     Examples:
-      copyhold import capsule -f replications/ --service-account platform/replicator --rbac
+      copyhold import capsule -f replications/ --service-account copyhold-accounts/replicator --rbac
       copyhold import capsule -f permit-templates/
-      copyhold import capsule gtr/baseline --service-account platform/replicator --rbac-only
-      copyhold import capsule --hand-over gtr/baseline --service-account platform/replicator --dry-run
+      copyhold import capsule gtr/team --service-account copyhold-accounts/team --rbac-only
+      copyhold import capsule --hand-over gtr/team --service-account copyhold-accounts/team --dry-run
 
     \b
     Exit codes:

@@ -21,15 +21,7 @@ FIELDS = {
     "ResourcePermitTemplate": "impersonation",
     "TemplateInstance": "serviceAccountRef",
 }
-GENERATED = ("copyhold.dev.md", "cli.md")
-"""The pages whose examples come from the code."""
-
-BLOCKS = [
-    (f"{page.relative_to(ROOT)}:{block.line}", block)
-    for page in PAGES
-    if page.name not in GENERATED
-    for block in blocks(page.read_text())
-]
+BLOCKS = [(f"{page.relative_to(ROOT)}:{block.line}", block) for page in PAGES for block in blocks(page.read_text())]
 
 
 def accounts(text: str) -> Iterator[str]:
