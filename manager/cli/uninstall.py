@@ -232,6 +232,15 @@ class _Uninstall:
         say("copyhold: nothing was deleted or revoked, because the uninstall could not finish")
         return True
 
+    async def warn_of_left_data(self) -> None:
+        """Name the data of deleted parents. Without Copyhold's labels, no command finds it later."""
+        from manager.client.install.left_data import find_left_data
+
+        for each in (await find_left_data(self.cluster, "", "")).objects:
+            say_warning(
+                f"{each.key} stays, because its deletion was not confirmed: if you do not need it, delete it with kubectl"
+            )
+
     async def keep_parents(self) -> int:
         from manager.client.install.detach import detach
         from manager.client.install.release import whoami
@@ -270,6 +279,8 @@ class _Uninstall:
             await self.stop()
         if await self.access_remains():
             return 1
+        if not families:
+            await self.warn_of_left_data()
         with Progress() as tell:
             failures = [] if prune else await steps.keep(cluster, administrator, only, tell)
             if not failures:

@@ -86,6 +86,21 @@ def test_remove_deletes_nothing_without_a_controller_or_a_confirmation(server: A
         assert code == 0, said
 
 
+@pytest.mark.soak
+def test_remove_names_the_unconfirmed_data_that_stays(server: Access, tmp_path: Path) -> None:
+    with beside(server) as own, places(own, tmp_path) as place:
+        place.settled(place.replica("--leave-unconfirmed-data"))
+        tenant = place.tenant()
+        place.namespace(tenant)
+        guarded = group(config_map("guarded"), policy={"confirmDeletion": True})
+        place.ready(place.parent(tenant, group(config_map("plain")), guarded))
+        eventually(lambda: place.api.get(ref("v1", "ConfigMap", "copyhold-settings", NAMESPACE)).expect(200))
+        code, said = uninstalled(administrator(place), "--remove", "--yes")
+        [(namespace, name)] = re.findall(r"ConfigMap (\S+)/(\S+) stays", said)
+        assert (code, name) == (0, "guarded"), said
+        place.api.delete(config_map(name, namespace=namespace)).expect(200)
+
+
 @pytest.fixture
 def active(server: Access, tmp_path: Path):
     """An installation of its own with a replica, an Active permit, and the permit's RoleBinding."""
