@@ -37,8 +37,8 @@ from manager.reconcile.impersonation import Impersonation
 from manager.reconcile.joined import apply_joined, find_joined
 from manager.reconcile.planning.index import TargetIndex
 from manager.reconcile.planning.plan_context import InstanceSource
+from manager.reconcile.pruning.early_revocation import has_bindings, revoke_early_without_saving
 from manager.reconcile.pruning.finalize import prune_unguarded
-from manager.reconcile.pruning.outlook import has_bindings, revoke_overdue
 from manager.reconcile.pruning.prune import prune_all
 from manager.reconcile.reporting.halted import report_halt
 from manager.reconcile.state import WHOLE, ParentState, pruned_of, ready_of
@@ -264,7 +264,7 @@ class Controller:
             state = await self._state(unpacked(parent), self.extensions.reconcilers[parent.kind])
             if has_bindings(state):
                 await self._watch_targets(state)
-                await revoke_overdue(self.ctx, state)
+                await revoke_early_without_saving(self.ctx, state)
         self._pack_state(uid)
 
     def _pack_state(self, uid: str) -> None:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from apis.problems import Problem
 from manager.common.logs import logger
 from manager.controller.queue import Queue
-from manager.reconcile.pruning import outlook
+from manager.reconcile.pruning import early_revocation
 from manager.transport.client import REVOKING
 
 CONCURRENT = 4
@@ -28,8 +28,8 @@ class OverdueParents:
         slots = asyncio.Semaphore(CONCURRENT)
         async with asyncio.TaskGroup() as tasks:
             while True:
-                await asyncio.sleep(outlook.SLOW / 2)
-                for uid in self.queue.overdue(outlook.SLOW / 2):
+                await asyncio.sleep(early_revocation.SLOW / 2)
+                for uid in self.queue.overdue(early_revocation.SLOW / 2):
                     if uid not in self._scheduled:
                         self._scheduled.add(uid)
                         tasks.create_task(self._visit_in_turn(uid, slots))

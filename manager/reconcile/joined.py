@@ -4,7 +4,7 @@ from apis.problems import Problem
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.interruption import Interruption
 from manager.reconcile.planning.planner import check_parent
-from manager.reconcile.pruning.outlook import revoking_if_slow
+from manager.reconcile.pruning.early_revocation import revoking_if_slow
 from manager.reconcile.rollouts.waves import Waves
 from manager.reconcile.state import ParentState
 from manager.reconcile.steps import Steps

@@ -15,14 +15,14 @@ from manager.reconcile.interruption import Interruption
 from manager.reconcile.loop import Loop
 from manager.reconcile.planning.plan_context import NO_UNIT, PlanRequest
 from manager.reconcile.planning.planner import check_parent, check_templates, propose_outside
-from manager.reconcile.pruning.finalize import finalize
-from manager.reconcile.pruning.outlook import (
+from manager.reconcile.pruning.early_revocation import (
     forecast_bindings,
     prune_bindings_of_people,
     report_cordoned_access,
-    revoke_ahead,
+    revoke_early,
     revoking_if_slow,
 )
+from manager.reconcile.pruning.finalize import finalize
 from manager.reconcile.pruning.prune import poll_removals, prune, record_choices, remaining_bindings
 from manager.reconcile.pruning.revocation import revoke
 from manager.reconcile.reporting.report import save_status
@@ -118,7 +118,7 @@ async def _run_steps(
     report = await Loop(ctx.scheduler, state, steps.perform, interruption.is_due, extent).run()
     state.inventory.expected = 0
     if _may_never_prune(report) and any(map(is_binding, state.leaving)):
-        steps.result.merge(await revoke_ahead(ctx, state, save, interruption.is_due))
+        steps.result.merge(await revoke_early(ctx, state, save, interruption.is_due))
 
     match report.stop:
         case None:
@@ -222,17 +222,17 @@ async def _report_blocked(
     Targets in namespaces that have left the scope are still pruned. Neither a dependency nor a denied impersonation delays
     withdrawn access, which the controller may be able to revoke itself.
     """
-    outlook = await forecast_bindings(ctx, state, can_render=problem.reason in _STILL_REVOKES)
+    forecast = await forecast_bindings(ctx, state, can_render=problem.reason in _STILL_REVOKES)
     request = PlanRequest(ctx.clock.now(), recent=state.pruned)
     plan_ctx = ctx.scheduler.plan_context(state.parent)
-    proposal = await propose_outside(plan_ctx, state.parent, state.records, request, outlook.removals)
+    proposal = await propose_outside(plan_ctx, state.parent, state.records, request, forecast.removals)
     state.accept_blocked(proposal)
 
-    outside, inside = outlook.split(proposal.plan)
+    outside, inside = forecast.split(proposal.plan)
     keys = frozenset(decision.key for decision in outside.decisions)
     save = partial(save_status, ctx, state, hooks, hold=problem, outside=keys)
     result = retry(state, WHOLE, [problem])
-    unfinished, requeues = await prune_bindings_of_people(ctx, state, outlook, inside, save, interruption.is_due)
+    unfinished, requeues = await prune_bindings_of_people(ctx, state, forecast, inside, save, interruption.is_due)
     result.merge(requeues)
     result.merge(await prune(ctx, state, outside, save, NO_APPLIES, stopped=interruption.is_due, planned=plan_ctx.tenancy))
     if interruption.is_due():
@@ -242,7 +242,7 @@ async def _report_blocked(
     result.merge(requeues)
     result.merge(poll_removals(ctx, state))
     state.note_revocations(waiting)
-    result.merge((outlook.waves or Waves(ctx, state)).pace_access())
+    result.merge((forecast.waves or Waves(ctx, state)).pace_access())
     state.note_completed()
     state.note_answered()
     await save()

@@ -298,9 +298,14 @@ class ParentState:
         self.has_uncounted = await self.inventory.write_shards(self.records)
         return self.has_uncounted
 
+    def drop_expired_removals(self, now: float) -> None:
+        """Drop the removals that are older than the window of the delete budget."""
+        self.pruned = tuple(entry for entry in self.pruned if now - entry.at < WINDOW)
+
     def count_pruned(self, count: int, now: float, data: int = 0) -> None:
-        """Record removals, and drop those that are older than the window of the delete budget."""
-        recent = [entry for entry in self.pruned if now - entry.at < WINDOW]
+        """Record removals for the delete budget, and drop the expired ones. `data` is the number of deletions of data."""
+        self.drop_expired_removals(now)
+        recent = list(self.pruned)
         if (count or data) and recent and now - recent[-1].at < MINUTE:  # at most one entry a minute keeps the status small
             recent[-1] = Pruned(recent[-1].at, recent[-1].count + count, recent[-1].data + data)
         elif count or data:

@@ -15,9 +15,9 @@ from manager.reconcile.applying.refusals import skip_refused
 from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.planning.plan_context import NO_UNIT, PlanContext, PlanRequest
 from manager.reconcile.planning.planner import Proposal, owner_of, plan_units
-from manager.reconcile.pruning.outlook import has_bindings
+from manager.reconcile.pruning.early_revocation import has_bindings
 from manager.reconcile.pruning.prune import prune, remaining_bindings
-from manager.reconcile.pruning.revocation import open_bindings, replacements_in, revoke
+from manager.reconcile.pruning.revocation import replacements_in, revoke, unfinished_bindings
 from manager.reconcile.rollouts.waves import Waves
 from manager.reconcile.selection import divide
 from manager.reconcile.state import WHOLE, ParentState
@@ -163,7 +163,7 @@ class Steps:
         for key in self.state.records.of(units):
             self._bindings.pop(key, None)
             self._unplanned.discard(key)
-        for decision in open_bindings(proposal):
+        for decision in unfinished_bindings(proposal):
             if decision.item.desired is None or decision.key in proposal.withheld:
                 cause = Reason.ROLLOUT_PENDING if self.waves.postpones(decision) else decision.reason
                 self._bindings[decision.key] = Unfinished(decision, cause)
@@ -231,7 +231,7 @@ class Steps:
 
     async def _prune(self, rendering: CompleteRendering, stopped: Stopped) -> Pruned:
         state = self.state
-        # `revoke_ahead` may have pruned some of them.
+        # `revoke_early` may have pruned some of them.
         plan = self._removal_plan([removal for removal in rendering.removals if removal.key in state.records])
         has_left = departures(self.intent, self._plan_ctx.tenancy, self._plan_ctx.reserved)
         selected = state.last_plan.units or ()

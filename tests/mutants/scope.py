@@ -58,7 +58,7 @@ SCOPE = {
     "manager.controller.current_tenancy": "*",
     "manager.reconcile.pruning.certainty": "*",
     "manager.reconcile.pruning.contents": "*",
-    "manager.reconcile.pruning.outlook": "*",
+    "manager.reconcile.pruning.early_revocation": "*",
     "manager.reconcile.pruning.revocation": "*",
     "manager.reconcile.planning.withheld": "*",
     "manager.reconcile.pruning.bindings": "*",

@@ -151,7 +151,7 @@ class Pruning:
         self.result.merge(_requeue_waiting(ctx, state, executed))
 
     def _unstarted(self, plan: Plan) -> Plan:
-        """In a slow reconcile, `revoke_ahead` and the step "prune" can reach the same bindings at the same time."""
+        """In a slow reconcile, `revoke_early` and the step "prune" can reach the same bindings at the same time."""
         started = {key for key in self.evidence.people if key in self.state.in_flight or key not in self.state.records}
         return plan.having(decision for decision in plan.decisions if decision.key not in started) if started else plan
 

@@ -40,7 +40,7 @@ from policy.ssa.ownership import field_manager, observe
 from policy.ssa.payload import digest_of
 
 
-def open_bindings(proposal: Proposal) -> list[Decision]:
+def unfinished_bindings(proposal: Proposal) -> list[Decision]:
     """The decisions about the bindings that differ from their manifests or have none, apart from the removals."""
     bindings = (decision for decision in proposal.plan.decisions if is_binding(decision.key) and decision.verb not in PRUNES)
     bindings = (proposal.withheld.get(decision.key, decision) for decision in bindings)

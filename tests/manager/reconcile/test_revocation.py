@@ -7,7 +7,7 @@ import pytest
 
 from apis.problems import Invalid, Unavailable
 from apis.reasons import Reason
-from manager.reconcile.pruning.outlook import forecast_bindings
+from manager.reconcile.pruning.early_revocation import forecast_bindings
 from manager.reconcile.pruning.revocation import revoke
 from manager.reconcile.state import WHOLE
 from policy.plan.subjects import EDITOR
@@ -32,9 +32,9 @@ async def without_alice(**policy):
 
 async def revoke_only(scene):
     """Revoke without applying a manifest. Returns the requeues."""
-    outlook = await forecast_bindings(scene.ctx, scene.current)
-    bindings = list(map(outlook.unfinished, outlook.bindings + outlook.removals))
-    waiting, result = await revoke(scene.ctx, scene.current, outlook.owner, bindings)
+    forecast = await forecast_bindings(scene.ctx, scene.current)
+    bindings = list(map(forecast.unfinished, forecast.bindings + forecast.removals))
+    waiting, result = await revoke(scene.ctx, scene.current, forecast.owner, bindings)
     scene.current.note_revocations(waiting)
     return result.after
 
@@ -151,7 +151,7 @@ def edit_unrecorded_people(scene):
 @pytest.mark.parametrize(("change", "after"), [(delete, {}), (recreate, {}), (edit_unrecorded_people, {DEV: SHORT_WAIT})])
 async def test_a_binding_that_changes_after_it_was_judged_is_not_written(monkeypatch, change, after):
     scene = await without_alice()
-    outlook = await forecast_bindings(scene.ctx, scene.current)
+    forecast = await forecast_bindings(scene.ctx, scene.current)
     get = scene.cluster.get
     before_reads = iter([lambda _scene: None, change])
 
@@ -160,7 +160,7 @@ async def test_a_binding_that_changes_after_it_was_judged_is_not_written(monkeyp
         return await get(*where, **options)
 
     monkeypatch.setattr(scene.cluster, "get", racing)
-    _, result = await revoke(scene.ctx, scene.current, outlook.owner, list(map(outlook.unfinished, outlook.bindings)))
+    _, result = await revoke(scene.ctx, scene.current, forecast.owner, list(map(forecast.unfinished, forecast.bindings)))
     assert (scene.cluster.sent, scene.events, result.after) == ([], [], after)
 
 

@@ -11,8 +11,8 @@ from apis.reasons import Reason
 from apis.record import PendingChange
 from manager.common.plan_memory import PlanMemory
 from manager.reconcile.interruption import Interruption
-from manager.reconcile.pruning import outlook
-from manager.reconcile.pruning.outlook import revoke_overdue, revoking_if_slow
+from manager.reconcile.pruning import early_revocation
+from manager.reconcile.pruning.early_revocation import revoke_early_without_saving, revoking_if_slow
 from manager.transport.client import REVOKING
 from policy.plan.decision import Decision, Item, Verb
 from policy.removal.budget import FLOOR, WINDOW, Pruned
@@ -40,7 +40,7 @@ def small_batches(monkeypatch):
 
 
 async def queued(scene):
-    return await revoke_overdue(scene.ctx, scene.current)
+    return await revoke_early_without_saving(scene.ctx, scene.current)
 
 
 async def blocked(scene):
@@ -51,7 +51,7 @@ async def blocked(scene):
 async def slow(scene, interruption=None):
     """A reconcile that hangs until a revocation has started beside it."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("manager.reconcile.pruning.outlook.SLOW", 0)
+        patch.setattr("manager.reconcile.pruning.early_revocation.SLOW", 0)
         interruption = interruption or Interruption(scene.ctx.scheduler, scene.current)
         async with revoking_if_slow(scene.ctx, scene.current, interruption) as result:
             await asyncio.sleep(0)
@@ -306,14 +306,14 @@ async def test_a_binding_of_several_namespaces_stays_if_only_the_first_batch_ren
 async def test_shared_removals_are_compared_with_the_items_of_all_batches(monkeypatch):
     scene = Reconciling(DEV, PROD)
     await scene.start(BOTH)
-    plan_units = outlook.plan_units
+    plan_units = early_revocation.plan_units
 
     async def with_an_item(*arguments):
         proposal = await plan_units(*arguments)
         return replace(proposal, item_digests={(unit.key, "g"): "f/1" for unit in proposal.rendered})
 
-    monkeypatch.setattr(outlook, "plan_units", with_an_item)
-    monkeypatch.setattr(outlook, "with_item_changes", marking := Mock(wraps=outlook.with_item_changes))
+    monkeypatch.setattr(early_revocation, "plan_units", with_an_item)
+    monkeypatch.setattr(early_revocation, "with_item_changes", marking := Mock(wraps=early_revocation.with_item_changes))
     await queued(scene)
     assert marking.call_args.args[1].uid == ME
     assert marking.call_args.args[3].keys() == {(DEV, "g"), (PROD, "g")}
@@ -322,4 +322,4 @@ async def test_shared_removals_are_compared_with_the_items_of_all_batches(monkey
 def test_a_forecast_keeps_the_cause_of_a_removal_but_not_its_number():
     planned = record(BINDING, change=PendingChange(7, follows=True))
     removal = Decision(Item(BINDING.key, None, None, planned), Verb.REMOVE, Reason.DELETING)
-    assert outlook._unnumbered(Mock(records={}), removal).item.record.change == PendingChange(follows=True)
+    assert early_revocation._with_recorded_number(Mock(records={}), removal).item.record.change == PendingChange(follows=True)

@@ -1,4 +1,8 @@
-"""Finds and ends withdrawn access outside the usual steps: while a parent is cordoned, waits for a dependency, or is slow."""
+"""The early revocation: ends withdrawn access outside the usual steps, while a parent is blocked or its reconcile is slow.
+
+Access is *withdrawn* if a live binding names a user or a group that the parent no longer renders. A cordoned parent only
+reports such access.
+"""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
@@ -19,7 +23,7 @@ from manager.reconcile.interruption import Interruption
 from manager.reconcile.planning.plan_context import PlanRequest, UnitProblem
 from manager.reconcile.planning.planner import owner_of, plan_units, propose_nothing, with_item_changes
 from manager.reconcile.pruning.prune import Pruning, record_choices, remaining_bindings
-from manager.reconcile.pruning.revocation import open_bindings, replacements_in, revoke, unrendered_bindings
+from manager.reconcile.pruning.revocation import replacements_in, revoke, unfinished_bindings, unrendered_bindings
 from manager.reconcile.rendering.sources import Reads
 from manager.reconcile.rollouts.waves import Waves
 from manager.reconcile.selection import all_units
@@ -42,22 +46,22 @@ SLOW = 20.0
 
 
 def has_bindings(state: ParentState) -> bool:
-    """Whether the rule for access applies to any target of a parent."""
+    """Whether a parent with groups has a RoleBinding or a ClusterRoleBinding among its targets."""
     traits = state.parent.traits
     return traits.has_groups and any(is_binding(tally.key) for tally in state.records.counts)
 
 
 @dataclass(slots=True)
-class Outlook:
+class BindingForecast:
     """What a full reconcile would do about the bindings of a parent."""
 
     owner: Owner
     tenancy: Tenancy
-    bindings: list[Decision] = field(default_factory=list)  # see `open_bindings`
+    bindings: list[Decision] = field(default_factory=list)  # see `unfinished_bindings`
     removals: list[Decision] = field(default_factory=list)  # of all kinds, for the delete budget; none without a binding
-    has_left: Callable[[Record], bool] = lambda _record: False
+    has_left: Callable[[Record], bool] = lambda _record: False  # whether a target's unit has left the scope
     postponed: Callable[[Decision], bool] = lambda _decision: False  # whether it waits for its wave
-    waves: Waves | None = None  # it has made that forecast
+    waves: Waves | None = None  # the rollout from which `postponed` comes; a blocked parent continues it with `pace_access`
 
     def split(self, plan: Plan) -> tuple[Plan, Plan]:
         """The decisions that any blocked parent executes, and the removals in units that are still in the scope."""
@@ -73,29 +77,29 @@ class Outlook:
         return Unfinished(decision, Reason.WAITING if decision.writes else decision.reason)
 
 
-async def forecast_bindings(ctx: ReconcileContext, state: ParentState, *, can_render: bool = True) -> Outlook:
+async def forecast_bindings(ctx: ReconcileContext, state: ParentState, *, can_render: bool = True) -> BindingForecast:
     """Plan all units without changing a target or a record."""
     plan_ctx = ctx.scheduler.plan_context(state.parent)
-    outlook = Outlook(owner_of(state.parent, state.last_plan.identity), plan_ctx.tenancy)
+    forecast = BindingForecast(owner_of(state.parent, state.last_plan.identity), plan_ctx.tenancy)
     if not has_bindings(state):
-        return outlook
+        return forecast
     if state.parent.deleting:
         bindings = frozenset(filter(is_binding, state.records))
         plan = (await propose_nothing(plan_ctx, state.parent, state.records, PlanRequest(ctx.clock.now(), only=bindings))).plan
-        return Outlook(plan.owner, plan_ctx.tenancy, removals=list(plan.removals))
+        return BindingForecast(plan.owner, plan_ctx.tenancy, removals=list(plan.removals))
 
     try:
         intent = state.parent.intent()
-        outlook.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
+        forecast.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
         if can_render:
             return await _plan_all(ctx, state, intent)
     except Problem as problem:
         logger().warning("bindings not planned", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
-    outlook.bindings = unrendered_bindings(state.records.values(), outlook.has_left)
-    return outlook
+    forecast.bindings = unrendered_bindings(state.records.values(), forecast.has_left)
+    return forecast
 
 
-async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -> Outlook:
+async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -> BindingForecast:
     plan_ctx = ctx.scheduler.plan_context(state.parent)
     if plan_ctx.memory is not None:  # a revocation has the same limit, but waits for no other plan
         plan_ctx = replace(plan_ctx, memory=PlanMemory(plan_ctx.memory.most))
@@ -107,113 +111,118 @@ async def _plan_all(ctx: ReconcileContext, state: ParentState, intent: Intent) -
     removals: list[Decision] = []
     item_digests: dict[tuple[str, str], str] = {}
     problems: list[UnitProblem] = []
-    resolved = set(() if plan_ctx.tenancy.unclear or plan_ctx.tenancy.unknown else state.records.of((SHARED,)))
+    # The targets of several units that may be pruned if no batch renders them: no invalid Tenant or failure can hide them.
+    certain_shared = set(() if plan_ctx.tenancy.unclear or plan_ctx.tenancy.unknown else state.records.of((SHARED,)))
     for at in range(0, len(units), size):
         request = PlanRequest(ctx.clock.now(), frozenset(units[at : at + size]))
         proposal = await plan_units(plan_ctx, state.parent, intent, state.records, request, reads)
         state.add_sources(proposal.sources.keys() - state.last_plan.sources.keys())
         wanted |= proposal.wanted
         item_digests |= proposal.item_digests
-        bindings += open_bindings(proposal)
+        bindings += unfinished_bindings(proposal)
         removals += proposal.plan.removals
         problems += proposal.problems
-        resolved -= proposal.unresolved
+        certain_shared -= proposal.unresolved
 
     # No single batch shows that a shared target is unwanted. A concurrent reconcile may have added one that no batch has seen.
     shared = {key: state.records[key] for key in state.records.of((SHARED,)) if key not in wanted}
-    kept = [shared.pop(key) for key in sorted(shared.keys() - resolved)]
+    kept = [shared.pop(key) for key in sorted(shared.keys() - certain_shared)]
     proposal = await propose_nothing(plan_ctx, state.parent, shared, PlanRequest(ctx.clock.now()))
     together = proposal.plan.having((*bindings, *proposal.plan.removals))  # a replacement may have to skip its wave too
-    marked = with_item_changes(together, state.parent, intent, item_digests, problems).decisions
-    bindings = [decision for decision in marked if decision.key not in shared] + unrendered_bindings(kept)
-    removals += [decision for decision in marked if decision.key in shared]
+    with_items = with_item_changes(together, state.parent, intent, item_digests, problems).decisions
+    bindings = [decision for decision in with_items if decision.key not in shared] + unrendered_bindings(kept)
+    removals += [decision for decision in with_items if decision.key in shared]
 
-    outlook = Outlook(proposal.plan.owner, plan_ctx.tenancy, bindings)
-    outlook.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
+    forecast = BindingForecast(proposal.plan.owner, plan_ctx.tenancy, bindings)
+    forecast.has_left = departures(intent, plan_ctx.tenancy, plan_ctx.reserved)
     removals = [removal for removal in removals if removal.key not in wanted]
     if any(is_binding(removal.key) for removal in removals):
-        outlook.removals = [_unnumbered(state, removal) for removal in removals]
-    if outlook.bindings or outlook.removals:
-        outlook.waves = Waves(ctx, state)
-        outlook.postponed = await outlook.waves.forecast(intent, reads)
-    return outlook
+        forecast.removals = [_with_recorded_number(state, removal) for removal in removals]
+    if forecast.bindings or forecast.removals:
+        forecast.waves = Waves(ctx, state)
+        forecast.postponed = await forecast.waves.forecast(intent, reads)
+    return forecast
 
 
-def _unnumbered(state: ParentState, removal: Decision) -> Decision:
-    """Only the plan that also applies a change numbers its removals."""
+def _with_recorded_number(state: ParentState, removal: Decision) -> Decision:
+    """The removal with the `PendingChange.number` of its record. Only a plan that applies the change may assign a new one."""
     stored = withdrawal(state.records.get(removal.key)) or PendingChange()
     return with_change(removal, (withdrawal(removal.item.record) or stored)._replace(number=stored.number))
 
 
 async def report_cordoned_access(ctx: ReconcileContext, state: ParentState) -> Result:
     """Find the access that a cordoned parent has withdrawn. Nothing is written."""
-    outlook = await forecast_bindings(ctx, state)
-    decisions = (decision for decision in (*outlook.bindings, *outlook.removals) if is_binding(decision.key))
-    waiting, result = await revoke(ctx, state, outlook.owner, [Unfinished(decision, Reason.CORDONED) for decision in decisions])
+    forecast = await forecast_bindings(ctx, state)
+    decisions = (decision for decision in (*forecast.bindings, *forecast.removals) if is_binding(decision.key))
+    waiting, result = await revoke(ctx, state, forecast.owner, [Unfinished(decision, Reason.CORDONED) for decision in decisions])
     state.note_revocations(waiting)
     return result
 
 
 async def prune_bindings_of_people(
-    ctx: ReconcileContext, state: ParentState, outlook: Outlook, budgeted: Plan, save: Save, stopped: Stopped
+    ctx: ReconcileContext, state: ParentState, forecast: BindingForecast, budgeted: Plan, save: Save, stopped: Stopped
 ) -> tuple[list[Unfinished], Result]:
     """Of the `budgeted` removals, execute only those of people's bindings. Returns the bindings that are left for `revoke`."""
-    unfinished = list(map(outlook.unfinished, outlook.bindings))
+    unfinished = list(map(forecast.unfinished, forecast.bindings))
     plan = budgeted.having(decision for decision in budgeted.decisions if is_binding(decision.key))
-    applies = Applies((), outlook.has_left, outlook.postponed, replacements_in(state, unfinished))
+    applies = Applies((), forecast.has_left, forecast.postponed, replacements_in(state, unfinished))
 
-    pruning = replace(await Pruning.of(ctx, state, plan, save, applies, outlook.tenancy), stopped=stopped)
+    pruning = replace(await Pruning.of(ctx, state, plan, save, applies, forecast.tenancy), stopped=stopped)
     of_people, others = pruning.split(plan)
     await pruning.execute(of_people)
-    return [*unfinished, *remaining_bindings(state, of_people), *map(outlook.unfinished, others.decisions)], pruning.result
+    return [*unfinished, *remaining_bindings(state, of_people), *map(forecast.unfinished, others.decisions)], pruning.result
 
 
-async def revoke_ahead(ctx: ReconcileContext, state: ParentState, save: Save, stopped: Stopped) -> Result:
+async def revoke_early(ctx: ReconcileContext, state: ParentState, save: Save, stopped: Stopped) -> Result:
     """End the withdrawn access that the steps of this reconcile have not reached. A later step reports what remains."""
-    outlook = await forecast_bindings(ctx, state)
-    removals = Plan(outlook.owner, tuple(outlook.removals))
+    forecast = await forecast_bindings(ctx, state)
+    removals = Plan(forecast.owner, tuple(forecast.removals))
     if not state.parent.deleting:
         removals = within_budget(removals, state.parent, state.records, state.pruned, ctx.clock.now()).plan
     # The steps record the removals that wait. These decisions may be older, and would overwrite those records.
-    due = removals.having(removal for removal in removals.decisions if not outlook.postponed(removal))
-    unfinished, result = await prune_bindings_of_people(ctx, state, outlook, due, save, stopped)
+    due = removals.having(removal for removal in removals.decisions if not forecast.postponed(removal))
+    unfinished, result = await prune_bindings_of_people(ctx, state, forecast, due, save, stopped)
     if not stopped():
-        await revoke(ctx, state, outlook.owner, unfinished)
-    for decision in outlook.bindings:
-        if decision.writes and decision.item.record and not outlook.postponed(decision):
+        await revoke(ctx, state, forecast.owner, unfinished)
+    for decision in forecast.bindings:
+        if decision.writes and decision.item.record and not forecast.postponed(decision):
             result.requeue(decision.source.unit)  # a concurrent step may have had a newer manifest
     return result
 
 
-async def revoke_overdue(ctx: ReconcileContext, state: ParentState) -> Result:
-    """End the withdrawn access of one parent. Its queued or running reconcile saves the records."""
+async def revoke_early_without_saving(ctx: ReconcileContext, state: ParentState) -> Result:
+    """`revoke_early` for a parent whose reconcile is queued or slow. That reconcile saves the records."""
     parent = state.parent
     if parent.kind.finalizer not in parent.finalizers or (parent.cordoned and not parent.deleting):
         return Result()
     stopped = never if parent.deleting else Interruption(ctx.scheduler, state).is_due
     await record_choices(ctx, state)
-    return await revoke_ahead(ctx.without_delay(), state, unsaved, stopped)
+    return await revoke_early(ctx.without_delay(), state, unsaved, stopped)
 
 
 async def _revoke_for_next_spec(ctx: ReconcileContext, state: ParentState, interruption: Interruption) -> bool:
-    """If a newer spec interrupts the steps, end its withdrawn access. The writes that have started may still take minutes."""
+    """If a newer spec interrupts the steps, end its withdrawn access, and return True.
+
+    The writes that have started may still take minutes, so the next reconcile would come too late.
+    """
     latest = ctx.scheduler.latest(state.parent)
     if latest is None or latest.generation <= state.parent.generation:
         return False
-    following = replace(state, parent=unpacked(latest))  # the two share their records
-    outlook = await forecast_bindings(ctx, following)
-    if outlook.removals or any(decision.verb == Verb.APPLY for decision in outlook.bindings):
+    next_state = replace(state, parent=unpacked(latest))  # the two share their records
+    forecast = await forecast_bindings(ctx, next_state)
+    if forecast.removals or any(decision.verb == Verb.APPLY for decision in forecast.bindings):
         interruption.insist()
     if not interruption.is_due():  # the steps could still apply the previous subjects
         return False
 
     now = ctx.clock.now().timestamp()
-    following.count_pruned(0, now)
-    before = sum(entry.count for entry in following.pruned)
+    next_state.drop_expired_removals(now)
+    before = sum(entry.count for entry in next_state.pruned)
     try:
-        await revoke_overdue(ctx, following)
+        await revoke_early_without_saving(ctx, next_state)
     finally:
-        state.count_pruned(max(sum(entry.count for entry in following.pruned) - before, 0), now)
+        # The two states do not share `pruned`, and the delete budget must count these removals too.
+        state.count_pruned(max(sum(entry.count for entry in next_state.pruned) - before, 0), now)
     return True
 
 
@@ -230,17 +239,17 @@ async def revoking_if_slow(ctx: ReconcileContext, state: ParentState, interrupti
         while True:
             await asyncio.sleep(SLOW)
             try:
-                async with running:
+                async with revoking:
                     if not await _revoke_for_next_spec(ctx, state, interruption):
-                        result.merge(await revoke_overdue(ctx, state))
+                        result.merge(await revoke_early_without_saving(ctx, state))
             except Problem as problem:
                 logger().warning("access not revoked", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
 
-    running = asyncio.Lock()
+    revoking = asyncio.Lock()
     task = asyncio.create_task(repeat())
     try:
         yield result
-        await running.acquire()  # so that no response is lost
+        await revoking.acquire()  # so that no response is lost
         if task.done():
             task.result()  # raises the error of a bug
     finally:
