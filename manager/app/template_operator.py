@@ -73,6 +73,6 @@ class TemplateOperatorGroups(OptionalGroups):
             pruners=dict.fromkeys(parents(DROP_IN - {Family.V2}), HOOKS.finalize),
             instances=TemplateSource(cache.template, wait, charts, capabilities=CapabilityReader(cluster), renderings=renderings),
             loops=tuple(loops),
-            listeners=Listeners(library_changed=loops.changed),
+            listeners=Listeners(operator_template_changed=loops.changed),
             sweep=partial(sweep_renderings, cluster, renderings.namespace),
         )

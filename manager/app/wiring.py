@@ -63,7 +63,7 @@ class WiredController(Controller):
             lambda: sweeping(cluster, self.index, cache, elector, permits, optional.sweep)
         ]
         self._roles = GeneratedRoleLoop(*common, lambda uid: self.queue.add(uid, {NO_UNIT}))
-        listeners = optional.listeners | Listeners(parent_changed=self._roles.parent_changed)
+        listeners = optional.listeners | Listeners(parent_or_template_changed=self._roles.grantee_changed)
         status_loops: list[StatusLoop[Any]] = [self._roles, *optional.loops]
         if settings.keeps and settings.tenants is TenantSource.COPYHOLD:
             tenants = TenantStatusLoop(*common)
@@ -83,7 +83,7 @@ class WiredController(Controller):
             tasks.append(partial(keeping_keys, permits.keyring))
             if (notifier := permits.notifier) is not None and (settings.kinds is None or PERMIT in settings.kinds):
                 tasks.append(lambda: notifier.run(elector.holds, self.queue.add, cache))
-            listeners |= {"template_changed": templates.changed, "spaces_changed": templates.moved}
+            listeners |= {"permit_template_changed": templates.changed, "namespaces_changed": templates.moved}
             self.leftovers = LeftoverLoop(elector, permits.observer, standby=shared)
             tasks.append(lambda: self.leftovers.run(self))
             listeners |= {"target_changed": self.leftovers.targets.changed}

@@ -23,14 +23,14 @@ class Cache:
 
     parents: dict[str, Parent] = field(default_factory=dict)  # by UID
     tenants: dict[str, Manifest] = field(default_factory=dict)  # by name
-    templates: dict[str, Manifest] = field(default_factory=dict)  # permit templates, by UID
-    template_keys: set[Key] = field(default_factory=set, kw_only=True)  # those of `templates`
-    library: dict[Key, Manifest] = field(default_factory=dict)  # Template Operator's Templates
-    strangers: set[str] = field(default_factory=set)  # the UIDs of parents of disabled API groups
+    permit_templates: dict[str, Manifest] = field(default_factory=dict)  # by UID
+    permit_template_keys: set[Key] = field(default_factory=set, kw_only=True)  # those of `permit_templates`
+    operator_templates: dict[Key, Manifest] = field(default_factory=dict)  # the Templates of Template Operator
+    disabled_parents: set[str] = field(default_factory=set)  # the UIDs of parents of disabled API groups
     namespaces: dict[str, Manifest] = field(default_factory=dict)  # by name
     roles: dict[Key, Manifest] = field(default_factory=dict, kw_only=True)  # the output of `copyhold rbac`, as metadata
-    roles_by_parent: dict[Key, set[Key]] = field(default_factory=dict, kw_only=True)  # the keys of `roles`
-    needed_roles: set[Key] = field(default_factory=set, kw_only=True)  # the deleted or replaced ones that stay for targets
+    roles_by_parent: dict[Key, set[Key]] = field(default_factory=dict, kw_only=True)  # by parent or permit template
+    needed_roles: set[Key] = field(default_factory=set, kw_only=True)  # deleted or replaced, but needed to prune
     tenant_source: TenantSource = field(default=TenantSource.COPYHOLD, kw_only=True)
     reserved_patterns: tuple[str, ...] = field(default=(), kw_only=True)  # `Preset.reserved_namespaces`
     tenants_unknown: str = field(default="", kw_only=True)  # see `Tenancy.unknown`
@@ -39,14 +39,14 @@ class Cache:
     _tenancy: TenancyIndex = field(default_factory=TenancyIndex)
     _by_reference: Index[Hashable] = field(default_factory=Index)  # parents by their name and by their references
     _sizes: dict[str, int] = field(default_factory=dict)  # `status.size` of each TenantResource
-    _by_home: Index[str] = field(default_factory=Index)
+    _by_own_namespace: Index[str] = field(default_factory=Index)  # parents by `Scope.home`
     _by_tenant_selector: Index[Label] = field(default_factory=Index)
     _by_namespace_selector: Index[Label] = field(default_factory=Index)
 
     def __post_init__(self) -> None:
         self._tenancy = TenancyIndex(self.tenant_source, self.reserved_patterns)
 
-    def changed(self) -> None:
+    def reset_tenancy_index(self) -> None:
         """Recompute the tenancy. This is needed only after `tenants` or `namespaces` was replaced as a whole."""
         self.tenants = dict(self.tenants)
         self.namespaces = dict(self.namespaces)
@@ -73,7 +73,7 @@ class Cache:
         intent = self.outline(parent) if parent else None
         scope = intent.scope if intent else Scope(ScopeKind.NONE)
         self._by_reference.put(uid, _references(parent, intent) if parent else ())
-        self._by_home.put(uid, [scope.home] if scope.home else ())
+        self._by_own_namespace.put(uid, [scope.home] if scope.home else ())
         self._sizes.pop(uid, None)
         if parent is not None and parent.kind is TENANT_RESOURCE:
             self._sizes[uid] = parent.status.get("size", 0)
@@ -94,14 +94,14 @@ class Cache:
         found = set[str]()
         owners = set(tenants)
         for name in namespaces:
-            found |= self._by_home.get(name)
+            found |= self._by_own_namespace.get(name)
             if name in world.namespaces:
                 found |= self._by_namespace_selector.find(label_terms(labels_of(world.namespaces[name])))
                 owners.add(world.owner.get(name, ""))
 
         for name in world.tenants.keys() & owners:
             found |= self._by_tenant_selector.find(label_terms(labels_of(world.tenants[name])))
-            found |= self._by_home.find(world.members(name))
+            found |= self._by_own_namespace.find(world.members(name))
         return found
 
     def reaching(self, namespaces: set[str], world: Tenancy | None = None) -> list[Parent]:
@@ -112,10 +112,10 @@ class Cache:
     def sizes_in(self, tenant: str) -> dict[str, int]:
         """The stored number of targets of each TenantResource of a Tenant, by UID."""
         self._update_indexes()
-        return {uid: self._sizes[uid] for uid in self._by_home.find(self.tenancy.members(tenant)) if uid in self._sizes}
+        return {uid: self._sizes[uid] for uid in self._by_own_namespace.find(self.tenancy.members(tenant)) if uid in self._sizes}
 
     def awaiting(self, next_owner: Parent) -> Iterator[Parent]:
-        """The parents that wait to hand over targets to `next_owner`."""
+        """The parents that wait to transfer targets to `next_owner`."""
         return self._parents_referring_to(("next_owner", next_owner.uid))
 
     def intent(self, parent: Parent) -> Intent | None:
@@ -127,8 +127,8 @@ class Cache:
         return _cached_intent(self._outlines, parent, _outline)
 
     def template(self, ref: Ref) -> Manifest | None:
-        """The cached Template, or None."""
-        return self.library.get(ref.key)
+        """The cached Template of Template Operator, or None."""
+        return self.operator_templates.get(ref.key)
 
     def find(self, key: Key) -> Parent | None:
         """The parent with this name."""
@@ -143,7 +143,7 @@ class Cache:
         keys = self.roles_by_parent.get(parent.ref.key, ())
         return sorted(key for key in keys if key.namespace == parent.namespace and key in self.needed_roles)
 
-    def users(self, key: Key) -> Iterator[Parent]:
+    def instances_of(self, key: Key) -> Iterator[Parent]:
         """The instances that refer to a Template, including terminating ones."""
         return self._parents_referring_to(key)
 
@@ -159,18 +159,18 @@ class Cache:
         """The parents that name this one in `dependsOn`."""
         return self._parents_referring_to(("dependsOn", parent.ref.key))
 
-    def named(self, parent: Parent) -> frozenset[Key]:
+    def templates_of(self, parent: Parent) -> frozenset[Key]:
         """The Templates that a parent refers to, even if the rest of its spec is invalid."""
         return frozenset() if parent.template is None else frozenset((parent.template.key,))
 
     def exists(self, uid: str) -> bool:
         """Whether a parent with this UID exists, in any API group."""
-        return uid in self.parents or uid in self.strangers
+        return uid in self.parents or uid in self.disabled_parents
 
     @property
     def living(self) -> frozenset[str]:
         """The UIDs of all existing parents, in any API group."""
-        return frozenset(self.parents) | self.strangers
+        return frozenset(self.parents) | self.disabled_parents
 
     def forget(self, uid: str) -> None:
         """Remove a deleted parent."""
@@ -185,9 +185,12 @@ class Cache:
                 yield other
 
     def dependencies(self, parent: Parent) -> tuple[Mapping[str, tuple[str, ...]], Mapping[str, bool]]:
-        """The dependency graph of a parent, including indirect dependencies, and whether each parent in it is Ready."""
+        """The graph of a parent's direct and indirect dependencies, and whether each parent in it lets this one continue.
+
+        That does not always require Ready: a dependency may fail in some units or items (`policy/plan/dependencies.py`).
+        """
         graph: dict[str, tuple[str, ...]] = {}
-        ready: dict[str, bool] = {}
+        satisfied: dict[str, bool] = {}
         own = self.outline(parent)
         waiting = [parent.name, *(own.depends_on if own else ())]
         key = parent.ref.key
@@ -202,9 +205,9 @@ class Cache:
             for other in self._parents_referring_to(key._replace(name=name)):
                 intent = self.outline(other)
                 graph[name] = intent.depends_on if intent else ()
-                ready[name] = satisfies(other)
+                satisfied[name] = satisfies(other)
                 waiting += graph[name]
-        return graph, ready
+        return graph, satisfied
 
 
 def _cached_intent(
@@ -229,6 +232,7 @@ def _outline(intent: Intent) -> Intent:
 
 
 def _references(parent: Parent, intent: Intent | None) -> Iterator[Hashable]:
+    """The terms under which `Cache._parents_referring_to` finds a parent."""
     yield (key := parent.ref.key)
     yield from (("dependsOn", key._replace(name=name)) for name in (intent.depends_on if intent else ()))
     yield from (("next_owner", uid) for uid in parent.status.get("heirs") or ())

@@ -38,7 +38,7 @@ from manager.reconcile.joined import apply_joined, find_joined
 from manager.reconcile.planning.index import TargetIndex
 from manager.reconcile.planning.plan_context import InstanceSource
 from manager.reconcile.pruning.early_revocation import has_bindings, revoke_early_without_saving
-from manager.reconcile.pruning.finalize import prune_unguarded
+from manager.reconcile.pruning.finalize import prune_without_finalizer
 from manager.reconcile.pruning.prune import prune_all
 from manager.reconcile.reporting.halted import report_halt
 from manager.reconcile.state import WHOLE, ParentState, pruned_of, ready_of
@@ -315,9 +315,9 @@ class Controller:
     async def _reconcile(self, uid: str, work: Work) -> None:
         parent = self.cache.parents.get(uid)
         known = self.states.get(uid)
-        if known is not None and known.unguarded is not None:
+        if known is not None and known.deleted_without_finalizer is not None:
             prune = self.extensions.pruners.get(known.parent.kind, prune_all)
-            await prune_unguarded(self.ctx, known, known.unguarded, prune)
+            await prune_without_finalizer(self.ctx, known, known.deleted_without_finalizer, prune)
             self._drop(uid)
             return
 

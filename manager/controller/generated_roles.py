@@ -132,7 +132,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             for kind in (main.kind, main.kind.removesuffix("Binding")):
                 self.changed(main._replace(kind=kind, name=name))
 
-    def parent_changed(self, parent: Key | None) -> None:
+    def grantee_changed(self, parent: Key | None) -> None:
         """Queue a parent, or all parents. In the queue, a parent stands for all its roles."""
         if parent is None:
             for key in self._cache.roles_by_parent:
@@ -178,7 +178,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         log.info("generated role deleted", role=str(key))
 
     def _is_cached(self, owner: Key) -> bool:
-        return owner in self._cache.template_keys or self._cache.find(owner) is not None
+        return owner in self._cache.permit_template_keys or self._cache.find(owner) is not None
 
     async def _guards(self, key: Key, owner: Key, metadata: Manifest) -> bool:
         """Whether a role that outlives its deletion needs the finalizer. The cache may lag, or lack the parent's API group."""

@@ -32,21 +32,21 @@ class EventHandlers:
         if kind.lower is not None:
             return partial(self._parent, kind)
         if kind.family is not Family.NATIVE:
-            return self._library
-        return self._tenant if kind == TENANT else self._template
+            return self._operator_template
+        return self._tenant if kind == TENANT else self._permit_template
 
-    def stranger(self, event: Event) -> None:
+    def disabled_parent(self, event: Event) -> None:
         """The handler for parents of a disabled API group."""
         uid = event.object["metadata"]["uid"]
         if event.type == "DELETED":
-            self._cache.strangers.discard(uid)
+            self._cache.disabled_parents.discard(uid)
         else:
-            self._cache.strangers.add(uid)
+            self._cache.disabled_parents.add(uid)
 
     def _parent(self, kind: Kind, event: Event) -> None:
         parent = Parent(kind, event.object)
         before = self._cache.parents.get(parent.uid)
-        self._guard(before, parent, deleted=event.type == "DELETED")
+        self._handle_lost_finalizer(before, parent, deleted=event.type == "DELETED")
         if event.type == "DELETED":
             # Prefer the cached version: a deletion that is detected after a relist has no spec.
             self._triggers.parent_gone(before or parent)
@@ -56,10 +56,11 @@ class EventHandlers:
             self._cache.parents[parent.uid] = packed(parent, state.parent if state else None)
             self._triggers.parent(before, parent)
 
-    def _guard(self, before: Parent | None, parent: Parent, *, deleted: bool) -> None:
+    def _handle_lost_finalizer(self, before: Parent | None, parent: Parent, *, deleted: bool) -> None:
         """Queue a parent that has lost its finalizer, and record a deletion that happened before the finalizer was restored."""
         if parent.traits.finalizes_targets:
-            # In the published API, removing the finalizer and then deleting the instance keeps its objects.
+            # Template Operator v2 keeps the objects if a user removes the finalizer and then deletes the instance.
+            # The delay leaves the time for both requests.
             if lacks_finalizer(parent):
                 self._triggers.queue.later(parent.uid, None, V2_FINALIZER_DELAY)
             return
@@ -69,34 +70,34 @@ class EventHandlers:
         # A deletion that is detected after a relist has no status. It may have orphaned the targets, so they stay.
         if state is None or not parent.status:
             return
-        ends_unguarded = (deleted or parent.deleting) and parent.kind.finalizer not in parent.finalizers
-        was_unguarded = before is not None and lacks_finalizer(before)
-        if ends_unguarded and was_unguarded:
-            state.note_unguarded(parent)
+        is_deleted_without_finalizer = (deleted or parent.deleting) and parent.kind.finalizer not in parent.finalizers
+        had_lost_finalizer = before is not None and lacks_finalizer(before)
+        if is_deleted_without_finalizer and had_lost_finalizer:
+            state.note_deleted_without_finalizer(parent)
 
-    def _library(self, event: Event) -> None:
+    def _operator_template(self, event: Event) -> None:
         """The handler for Template Operator's Templates."""
         key = Ref.of(event.object).key
-        before = self._cache.library.pop(key, None)
+        before = self._cache.operator_templates.pop(key, None)
         if event.type != "DELETED":
-            self._cache.library[key] = event.object
-        self._triggers.library(key, changed=_changes(event, before, _template_version))
+            self._cache.operator_templates[key] = event.object
+        self._triggers.operator_template(key, changed=_changes(event, before, _template_version))
 
-    def _template(self, event: Event) -> None:
+    def _permit_template(self, event: Event) -> None:
         """The handler for permit templates."""
         uid = event.object["metadata"]["uid"]
         key = Ref.of(event.object).key
-        before = self._cache.templates.get(uid)
+        before = self._cache.permit_templates.get(uid)
         if event.type == "DELETED":
-            self._cache.templates.pop(uid, None)
-            self._cache.template_keys.discard(key)
+            self._cache.permit_templates.pop(uid, None)
+            self._cache.permit_template_keys.discard(key)
         else:
-            self._cache.templates[uid] = event.object
-            self._cache.template_keys.add(key)
+            self._cache.permit_templates[uid] = event.object
+            self._cache.permit_template_keys.add(key)
         if before is None or event.type == "DELETED":
-            self._triggers.parent_changed(key)
+            self._triggers.parent_or_template_changed(key)
         if _changes(event, before, _permit_template_fields):
-            self._triggers.template(event.object)
+            self._triggers.permit_template(event.object)
 
     def _tenant(self, event: Event) -> None:
         name = event.object["metadata"]["name"]

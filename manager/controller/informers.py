@@ -284,7 +284,7 @@ class Informers:
 
     def _watch_disabled_kind(self, kind: Kind) -> Informer:
         """Watch the parents of a disabled API group, so that their targets are not treated as orphans."""
-        return self._follow(kind.crd_name, resource_of(kind), self._handlers.stranger, metadata=True, optional=True)
+        return self._follow(kind.crd_name, resource_of(kind), self._handlers.disabled_parent, metadata=True, optional=True)
 
     def _tenant(self, name: str) -> None:
         self._tenants.add(name)
@@ -349,7 +349,7 @@ class Informers:
         before = self._tenancy_before
         self._tenancy_before = self._cache.tenancy
 
-        self._triggers.places(namespaces, tenants, before)
+        self._triggers.tenancy_changed(namespaces, tenants, before)
 
     # Targets.
 

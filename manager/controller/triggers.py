@@ -48,11 +48,11 @@ class Listeners(TypedDict, total=False):
     """The callbacks of `Triggers` that the application sets."""
 
     tenant_changed: Callable[[str], None]
-    template_changed: Callable[[str], None]
-    spaces_changed: Callable[[], None]
-    library_changed: Callable[[Key], None]
+    permit_template_changed: Callable[[str], None]
+    namespaces_changed: Callable[[], None]
+    operator_template_changed: Callable[[Key], None]
     target_changed: Callable[[Resource, Key, Event], None]
-    parent_changed: Callable[[Key | None], None]
+    parent_or_template_changed: Callable[[Key | None], None]
 
 
 @dataclass(slots=True)
@@ -65,13 +65,14 @@ class Triggers:
     states: dict[str, ParentState]
     reserved: frozenset[str]
     tenant_changed: Callable[[str], None] = lambda _name: None
-    template_changed: Callable[[str], None] = lambda _uid: None
-    spaces_changed: Callable[[], None] = lambda: None
-    library_changed: Callable[[Key], None] = lambda _key: None  # a Template changed, or its set of instances
+    permit_template_changed: Callable[[str], None] = lambda _uid: None
+    namespaces_changed: Callable[[], None] = lambda: None
+    operator_template_changed: Callable[[Key], None] = lambda _key: None  # the Template or its set of instances
     young: Callable[[str], float] = lambda _uid: 0.0  # seconds for which a write of the previous replica may still arrive
     sources: dict[Source, dict[str, frozenset[str]]] = field(default_factory=dict)
     target_changed: Callable[[Resource, Key, Event], None] = lambda _resource, _key, _event: None
-    parent_changed: Callable[[Key | None], None] = lambda _key: None  # a parent or permit template came or went; None: any
+    # A parent or a permit template was created or deleted; None stands for all of them.
+    parent_or_template_changed: Callable[[Key | None], None] = lambda _key: None
     _by_place: Index[str] = field(default_factory=Index)  # parents by the namespaces and Tenants in their state
     _by_source: Index[Source] = field(default_factory=Index)
     _readers: dict[Source, Index[str]] = field(default_factory=dict)  # for each source: its parents by unit
@@ -83,16 +84,16 @@ class Triggers:
         for name, tenant in self.cache.tenants.items():
             if belongs(tenant["metadata"]["uid"]):
                 self.tenant_changed(name)
-        for uid in self.cache.templates:
-            self.template_changed(uid)
-        for key in self.cache.library:
-            self.library_changed(key)
-        self.parent_changed(None)
+        for uid in self.cache.permit_templates:
+            self.permit_template_changed(uid)
+        for key in self.cache.operator_templates:
+            self.operator_template_changed(key)
+        self.parent_or_template_changed(None)
 
     def parent(self, before: Parent | None, after: Parent) -> None:
         """Handle a created or changed parent."""
         if before is None:
-            self.parent_changed(after.ref.key)
+            self.parent_or_template_changed(after.ref.key)
         if visible_change(before, after):
             self.queue.add(after.uid)
             self._queue_awaiting(after)
@@ -113,8 +114,8 @@ class Triggers:
         if before is None or any(test(before) != test(after) for test in tests):
             self._queue_dependents(after)
         if before is None or before.generation != after.generation:
-            named = self.cache.named(before) if before is not None else frozenset()
-            self._queue_templates(named | self.cache.named(after))
+            templates = self.cache.templates_of(before) if before is not None else frozenset()
+            self._queue_templates(templates | self.cache.templates_of(after))
 
     def _queue_overridden(self, keys: Iterable[Key]) -> None:
         """Queue the parents that have yielded fields of these objects."""
@@ -132,21 +133,21 @@ class Triggers:
     def parent_gone(self, parent: Parent) -> None:
         """Handle a deleted parent: queue it, its dependents and its Template."""
         self.queue.add(parent.uid)
-        self.parent_changed(parent.ref.key)
+        self.parent_or_template_changed(parent.ref.key)
         self._queue_dependents(parent)
         self._queue_awaiting(parent)
         self._queue_next_parents(parent)
-        self._queue_templates(self.cache.named(parent))
+        self._queue_templates(self.cache.templates_of(parent))
 
-    def _queue_templates(self, named: frozenset[Key]) -> None:
-        for key in named:
-            self.library_changed(key)
+    def _queue_templates(self, templates: frozenset[Key]) -> None:
+        for key in templates:
+            self.operator_template_changed(key)
 
-    def library(self, key: Key, *, changed: bool) -> None:
+    def operator_template(self, key: Key, *, changed: bool) -> None:
         """Handle an event of a Template. If it was created, deleted or `changed`, queue its instances too."""
-        self.library_changed(key)
+        self.operator_template_changed(key)
         if changed:
-            for parent in self.cache.users(key):
+            for parent in self.cache.instances_of(key):
                 self.queue.add(parent.uid)
 
     def _queue_awaiting(self, next_owner: Parent) -> None:
@@ -157,15 +158,15 @@ class Triggers:
         for other in self.cache.dependants(parent):
             self.queue.add(other.uid)
 
-    def template(self, manifest: Manifest) -> None:
+    def permit_template(self, manifest: Manifest) -> None:
         """A permit template was created, changed or deleted: queue it and its permits."""
-        self.template_changed(manifest["metadata"]["uid"])
+        self.permit_template_changed(manifest["metadata"]["uid"])
         for permit in self.cache.permits(manifest["kind"], manifest["metadata"]["name"]):
             self.queue.add(permit.uid)
 
     # Tenants and namespaces.
 
-    def places(self, namespaces: set[str], tenants: set[str], before: Tenancy) -> None:
+    def tenancy_changed(self, namespaces: set[str], tenants: set[str], before: Tenancy) -> None:
         """Handle changes of these namespaces and Tenants. `before` is the previous tenancy."""
         now = self.cache.tenancy
         members: set[str] = set()
@@ -180,7 +181,7 @@ class Triggers:
         for name in tenants | owners | claimants:
             self.tenant_changed(name)
         if changed:
-            self.spaces_changed()
+            self.namespaces_changed()
 
         change = _Change(changed, tenants, changed | members, before, now)
         for uid in sorted(self._candidates(change)):

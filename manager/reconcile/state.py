@@ -96,7 +96,7 @@ class ParentState:
     retries: Retries = field(default_factory=Retries)
     in_flight: InFlight = field(default_factory=InFlight)
     missing_accounts: dict[str, datetime] = field(default_factory=dict)  # when each was first missing during finalization
-    unguarded: Parent | None = None  # the last version of the parent, if it was deleted while it had no finalizer
+    deleted_without_finalizer: Parent | None = None  # the last version of such a parent
     health: dict[Key, Checked] = field(default_factory=dict)  # every change of these targets triggers a reconcile
     rollout: RolloutState | None = None
     is_watched: bool = False  # the controller has waited for the watches on the recorded targets
@@ -202,9 +202,9 @@ class ParentState:
         earlier = {key: self.revocations[key] for key in unchecked if key in self.records}
         self.revocations = {**earlier, **waiting}
 
-    def note_unguarded(self, last: Parent) -> None:
+    def note_deleted_without_finalizer(self, last: Parent) -> None:
         """The parent was deleted in this version, while it had no finalizer."""
-        self.unguarded = last
+        self.deleted_without_finalizer = last
 
     def want(self, keys: Set[Key], identity: Identity | None = None) -> None:
         """Only these targets are wanted, and this ServiceAccount applies them."""

@@ -68,7 +68,7 @@ class TemplateLoop(StatusLoop[Key], Generic[T]):
         self._noted: dict[Key, T] = {}
 
     def _get(self, key: Key) -> Manifest | None:
-        return self._cache.library.get(key)
+        return self._cache.operator_templates.get(key)
 
     def _forget(self, key: Key) -> None:
         self._noted.pop(key, None)

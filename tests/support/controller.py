@@ -94,7 +94,12 @@ class OwnParentsElector(NoElection):
         parent = state.parents.get(uid)
         if parent is not None:
             return self._marked(parent.object)
-        others = (*state.tenants.values(), *state.templates.values(), *state.library.values(), *state.roles.values())
+        others = (
+            *state.tenants.values(),
+            *state.permit_templates.values(),
+            *state.operator_templates.values(),
+            *state.roles.values(),
+        )
         return any(each["metadata"]["uid"] == uid and self._marked(each) for each in others)
 
     def _marked(self, manifest: Manifest) -> bool:

@@ -26,6 +26,6 @@ async def render_sample(planner: Planner, template: Parent, namespace: Manifest)
     permit = {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": metadata, "spec": spec}
     cache = Cache()
     cache.namespaces = {name: namespace}
-    cache.changed()
+    cache.reset_tenancy_index()
     plan_ctx = plan_context(planner, cache, Inventories(planner.reader, cache), lambda _note: None)
     return await render_targets(plan_ctx, PermitRequest.of(template.object, permit), planner.now)

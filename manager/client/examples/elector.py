@@ -23,5 +23,5 @@ class ExampleElector(NoElection):
         parent = self.cache.parents.get(uid)
         if parent is not None:
             return parent.ref.key in self._keys or parent.namespace in self._namespaces
-        others = (*self.cache.tenants.values(), *self.cache.templates.values(), *self.cache.library.values())
+        others = (*self.cache.tenants.values(), *self.cache.permit_templates.values(), *self.cache.operator_templates.values())
         return any(other["metadata"]["uid"] == uid and Ref.of(other).key in self._keys for other in others)

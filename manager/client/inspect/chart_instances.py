@@ -72,7 +72,7 @@ async def chart_instances(planner: Planner) -> dict[Key, frozenset[Key]]:
 
 
 def _has_chart(cache: Cache, parent: Parent) -> bool:
-    template = cache.library.get(parent.template.key) if parent.template else None
+    template = cache.operator_templates.get(parent.template.key) if parent.template else None
     return bool(template and (template.get("spec") or template.get("resources") or {}).get("helm"))
 
 

@@ -28,9 +28,9 @@ class _UserCache(Cache):
     unreadable: dict[tuple[str, str], Unreadable] = field(default_factory=dict)  # by API group and kind
 
     def template(self, ref: Ref) -> Manifest | None:
-        if ref.key not in self.library and (problem := self.unreadable.get((ref.group, ref.kind))):
+        if ref.key not in self.operator_templates and (problem := self.unreadable.get((ref.group, ref.kind))):
             raise problem.reworded(f"{ref}: {problem}")
-        return self.library.get(ref.key)
+        return self.operator_templates.get(ref.key)
 
 
 async def gather(
@@ -68,7 +68,7 @@ async def gather(
     if settings.tenants is TenantSource.CAPSULE:
         spaces = [_with_capsule_owner(space, cache.tenants) for space in spaces]
     cache.namespaces = {space["metadata"]["name"]: space for space in spaces}
-    cache.changed()
+    cache.reset_tenancy_index()
     return cache
 
 
@@ -100,7 +100,9 @@ async def _add_objects(cache: Cache, reader: ClusterReader, kind: Kind, namespac
         parents = (Parent(kind, manifest) for manifest in await objects_of(reader, kind, namespace))
         cache.parents.update({parent.uid: parent for parent in parents})
     elif kind.family is not Family.NATIVE:
-        cache.library.update({Ref.of(manifest).key: manifest for manifest in await objects_of(reader, kind, namespace)})
+        cache.operator_templates.update(
+            {Ref.of(manifest).key: manifest for manifest in await objects_of(reader, kind, namespace)}
+        )
 
 
 async def _tenants(reader: ClusterReader, source: TenantSource) -> tuple[list[Manifest], str]:

@@ -67,7 +67,7 @@ class PermitTemplateLoop(StatusLoop[str]):
 
     def moved(self) -> None:
         """Queue the global templates, because namespaces, their labels or their Tenants have changed."""
-        for uid, template in self._cache.templates.items():
+        for uid, template in self._cache.permit_templates.items():
             if template["kind"] == GLOBAL:
                 self.changed(uid)
 
@@ -78,7 +78,7 @@ class PermitTemplateLoop(StatusLoop[str]):
 
     def _get(self, key: str) -> Manifest | None:
         """A template of another replica counts as deleted. Its old metric would otherwise hide that replica's result."""
-        return self._cache.templates.get(key) if self._elector.holds(key) else None
+        return self._cache.permit_templates.get(key) if self._elector.holds(key) else None
 
     def _title(self, key: str) -> str:
         template = self._get(key)

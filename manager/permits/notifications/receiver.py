@@ -42,7 +42,7 @@ class Receiver:
         """The settings that are probably mistakes, each with a remedy. They may be intended, so they delay no message."""
         for key in self.unknown:
             yield f"`{key}` is unknown, and is ignored: remove it, or rename it to one of {', '.join(FIELDS)}"
-        for key, position in self.subscription.unmatched(cache.namespaces, cache.templates.values()):
+        for key, position in self.subscription.unmatched(cache.namespaces, cache.permit_templates.values()):
             yield f"entry {position} of `{key}` matches nothing that exists: correct or remove it"
 
     def request(self, message: Notification, timestamp: int) -> tuple[bytes, dict[str, str]]:

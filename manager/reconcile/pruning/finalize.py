@@ -151,7 +151,7 @@ def _is_being_deleted(record: Record) -> bool:
     return bool(record.gone) or (record.ok and record.reason in (Reason.TERMINATING, Reason.DELETING))
 
 
-async def prune_unguarded(ctx: ReconcileContext, state: ParentState, last: Parent, prune: Prune) -> None:
+async def prune_without_finalizer(ctx: ReconcileContext, state: ParentState, last: Parent, prune: Prune) -> None:
     """Prune the targets of a parent that was deleted while it had no finalizer. Nothing can be saved, so there is one attempt."""
 
     metadata = {"deletionTimestamp": format_time(ctx.clock.now())} | last.object["metadata"]

@@ -171,7 +171,7 @@ class Pruning:
         evidence = replace(self.evidence, inventory=self.evidence.inventory._replace(leaving=state.leaving))
         plan = self._follow_claims(await pass_gates(plan_ctx, plan, evidence))
 
-        if parent.traits.hands_over and not state.unguarded and not await _is_current(self.ctx, parent):
+        if parent.traits.hands_over and not state.deleted_without_finalizer and not await _is_current(self.ctx, parent):
             return self._without(plan, {removal.key for removal in plan.removals})
         if orphaned := [removal for removal in plan.removals if removal.reason == Reason.CONTAINS_ORPHAN]:
             state.put_removals(plan.having(orphaned))

@@ -32,7 +32,7 @@ class V1TemplateLoop(TemplateLoop[str]):
             await write(self._cluster, kind, template, finalizers)
 
     def _is_used(self, key: Key, template: Manifest) -> bool:
-        users = list(self._cache.users(key))
+        users = list(self._cache.instances_of(key))
         message = blocked_message(key, users) if users and "deletionTimestamp" in template["metadata"] else ""
         if message != self._noted.get(key, ""):
             self._noted[key] = message

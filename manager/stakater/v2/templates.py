@@ -42,7 +42,7 @@ class V2TemplateLoop(TemplateLoop[_CachedVerdict]):
 
     async def _settle(self, key: Key, template: Manifest) -> None:
         deleting = bool(template["metadata"].get("deletionTimestamp"))
-        users = sum(1 for _ in self._cache.users(key))
+        users = sum(1 for _ in self._cache.instances_of(key))
         finalizers = desired_finalizers(template, KIND.finalizer, used=bool(users))
         if finalizers is not None:
             template = await write(self._cluster, KIND, template, finalizers)

@@ -52,7 +52,7 @@ def test_tenancy_is_computed_once_per_change() -> None:
     first = seen.tenancy
     assert seen.tenancy is first
     seen.namespaces["b"] = space("b", **{TENANT_LABEL: "solar"})
-    seen.changed()
+    seen.reset_tenancy_index()
     assert seen.tenancy.members("solar") == ("a", "b")
 
 
@@ -60,7 +60,7 @@ def test_edited_selector_takes_effect() -> None:
     seen = state(tenants=[tenant()], namespaces=[space("a", **{TENANT_LABEL: "solar"}), space("b", env="sun")])
     assert seen.tenancy.owner == {"a": "solar"}
     seen.tenants["solar"] = tenant(generation=2, namespaceSelector={"matchLabels": {"env": "sun"}})
-    seen.changed()
+    seen.reset_tenancy_index()
     assert seen.tenancy.owner == {"b": "solar"}
 
 
@@ -70,7 +70,7 @@ def test_recreated_tenant_is_parsed_again() -> None:
     again = tenant(namespaceSelector={"matchLabels": {"env": "sun"}})
     again["metadata"]["uid"] = "uid-again"
     seen.tenants["solar"] = again
-    seen.changed()
+    seen.reset_tenancy_index()
     assert seen.tenancy.owner == {"a": "solar"}
 
 
@@ -118,13 +118,13 @@ def test_instance_with_an_invalid_spec_still_refers_to_its_template(group: str, 
     wrong = Parent(found, {"metadata": {"name": "x", "uid": "u", "generation": 1, **namespace}, "spec": spec})
     seen = state(wrong)
     assert seen.intent(wrong) is None
-    assert list(seen.users(Key(group, "Template", namespace.get("namespace", ""), "app"))) == [wrong]
+    assert list(seen.instances_of(Key(group, "Template", namespace.get("namespace", ""), "app"))) == [wrong]
 
 
 @pytest.mark.parametrize("kind", parents(EVERY), ids=str)
 def test_parent_without_a_template_reference_uses_no_template(kind: Kind) -> None:
     for spec in ({}, None, "text", {"template": ["app"], "templateRef": {"name": {"app": 1}}}, {"templateRef": "app"}):
-        assert state().named(Parent(kind, {"metadata": {"name": "x", "namespace": "team"}, "spec": spec})) == frozenset()
+        assert state().templates_of(Parent(kind, {"metadata": {"name": "x", "namespace": "team"}, "spec": spec})) == frozenset()
 
 
 def test_deleted_parent_is_removed_from_the_cache() -> None:

@@ -40,7 +40,7 @@ class Scene:
             {},
             frozenset(),
             tenant_changed=self.tenants.append,
-            library_changed=self.shelf.append,
+            operator_template_changed=self.shelf.append,
         )
         self.moved: list[str] = []
         self.ours = EventHandlers(self.state, triggers, self.moved.append)
@@ -113,7 +113,7 @@ async def test_changed_template_queues_the_instances_that_refer_to_it(group: str
     scene.hear(kind(group, "Template"), type_, template(group, "app", **change))
     assert await scene.woken() == {"one"}
     assert scene.shelf == [key(group, "app")]
-    assert (scene.state.library == {}) is (type_ == "DELETED")
+    assert (scene.state.operator_templates == {}) is (type_ == "DELETED")
 
 
 @FAMILIES
@@ -139,12 +139,12 @@ async def test_template_is_queued_when_an_instance_starts_or_stops_using_it(grou
     assert scene.shelf == []
     scene.hear(of, "MODIFIED", instance(group, "new", generation=2))
     assert sorted(scene.shelf) == sorted([key(group, "app"), key(group, "new")])
-    assert [parent.uid for parent in scene.state.users(key(group, "new"))] == ["one"]
+    assert [parent.uid for parent in scene.state.instances_of(key(group, "new"))] == ["one"]
     scene.shelf.clear()
     remains = {"apiVersion": of.api_version, "kind": of.kind, "metadata": {"name": "one", "namespace": "team", "uid": "one"}}
     scene.hear(of, "DELETED", remains)
     assert scene.shelf == [key(group, "new")]
-    assert list(scene.state.users(key(group, "new"))) == []
+    assert list(scene.state.instances_of(key(group, "new"))) == []
 
 
 async def test_templates_with_one_name_in_several_api_groups_are_distinct() -> None:
@@ -160,10 +160,10 @@ async def test_templates_with_one_name_in_several_api_groups_are_distinct() -> N
 def test_parents_of_api_groups_served_elsewhere_are_known_to_exist() -> None:
     scene = Scene()
     there = Event("ADDED", {"metadata": {"name": "x", "uid": "far"}})
-    scene.ours.stranger(there)
+    scene.ours.disabled_parent(there)
     assert scene.state.exists("far")
     assert scene.state.living == {"far"}
-    scene.ours.stranger(Event("DELETED", there.object))
+    scene.ours.disabled_parent(Event("DELETED", there.object))
     assert not scene.state.exists("far")
 
 

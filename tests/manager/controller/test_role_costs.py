@@ -36,7 +36,7 @@ async def test_an_event_does_not_queue_the_other_roles():
     loop = flooded()
     with patch.object(loop, "changed") as changed:
         loop.take("RoleBinding", added("noisy", NAME))
-        loop.parent_changed(parent_of_role(NAME))
+        loop.grantee_changed(parent_of_role(NAME))
     assert changed.call_count == 1
 
 

@@ -11,7 +11,7 @@ from apis.kind import Parent
 from apis.meta import CONFIRM_PRUNE, FINALIZER
 from apis.reasons import Reason
 from manager.reconcile.hooks import NATIVE
-from manager.reconcile.pruning.finalize import finalize, give_up_on_finalizers, give_up_without_account, prune_unguarded
+from manager.reconcile.pruning.finalize import finalize, give_up_on_finalizers, give_up_without_account, prune_without_finalizer
 from manager.reconcile.pruning.prune import prune_all
 from manager.reconcile.state import WHOLE
 from policy.removal.confirmations import delays
@@ -114,7 +114,7 @@ async def test_a_parent_without_its_finalizer_reports_the_targets_that_it_cannot
     scene.add_target(MAP, parent())
     scene.cluster.forbid("delete")
     state = await scene.state(parent(), record())
-    await prune_unguarded(scene.ctx, state, parent(), prune_all)
+    await prune_without_finalizer(scene.ctx, state, parent(), prune_all)
     [note] = [note for _, _, reason, note in scene.events if reason == Reason.TARGETS_LEFT_BEHIND]
     assert "left 1 target behind" in note
     assert not state.records

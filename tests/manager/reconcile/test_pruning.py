@@ -16,7 +16,7 @@ from manager.library.scheduler import SingleCall
 from manager.reconcile.hooks import NATIVE
 from manager.reconcile.planning.peers import Peers, _can_join
 from manager.reconcile.planning.unresolved import is_certainly_unwanted
-from manager.reconcile.pruning.finalize import finalize, give_up_without_account, prune_unguarded
+from manager.reconcile.pruning.finalize import finalize, give_up_without_account, prune_without_finalizer
 from manager.reconcile.pruning.orphans import match_orphans
 from manager.reconcile.pruning.prune import OUTDATED_DELAY, prune, prune_all, record_choices
 from manager.reconcile.pruning.revocation import _remove_people, unrendered_bindings
@@ -320,7 +320,7 @@ async def test_a_parent_whose_finalizer_a_user_has_removed_prunes_nothing(scene)
 @pytest.mark.parametrize(("finalizers", "verb"), [([], "delete"), (["orphan"], "patch")])
 async def test_a_parent_that_never_had_its_finalizer_respects_cascade_orphan(scene, finalizers, verb):
     scene.add_target(MAP, parent())
-    await prune_unguarded(scene.ctx, await scene.state(parent(), record()), parent(finalizers=finalizers), prune_all)
+    await prune_without_finalizer(scene.ctx, await scene.state(parent(), record()), parent(finalizers=finalizers), prune_all)
     assert (scene.cluster.sent, scene.events) == ([(verb, ACCOUNT, ME)], [])
 
 

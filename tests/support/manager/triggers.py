@@ -93,8 +93,8 @@ class Scene:
                 known.pop(name, None)
                 if manifest is not None:
                     known[name] = manifest
-        self.state.changed()
-        self.triggers.places(set(spaces or {}), set(tenants or {}), before)
+        self.state.reset_tenancy_index()
+        self.triggers.tenancy_changed(set(spaces or {}), set(tenants or {}), before)
 
 
 def scene(*parents: Parent) -> Scene:

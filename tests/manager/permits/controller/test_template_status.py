@@ -211,7 +211,7 @@ class Stand:
 
     def show(self, template: Manifest) -> None:
         """Deliver a watch event for a template."""
-        self.state.templates[template["metadata"]["uid"]] = template
+        self.state.permit_templates[template["metadata"]["uid"]] = template
 
     def status(self, template: Manifest) -> Manifest:
         """The stored status of the only template of that kind."""
@@ -302,7 +302,7 @@ async def test_deleted_template_is_removed_from_the_cache() -> None:
     stand = Stand(local(), everywhere(namespaceSelectors=SELECTED))
     stand.loop.changed("t-1")
     await stand.settle(lambda: stand.status(local()))
-    del stand.state.templates["t-1"]
+    del stand.state.permit_templates["t-1"]
     stand.loop.changed("t-1")
     stand.loop.changed("t-2")
     await stand.settle(lambda: stand.status(everywhere()))

@@ -87,7 +87,7 @@ class Stand:
     def shown(self, group: str = V1) -> None:
         """Deliver a watch event with the stored Template."""
         for found in self.cluster.objects(RESOURCES[group]):
-            self.state.library[Ref.of(found).key] = found
+            self.state.operator_templates[Ref.of(found).key] = found
             self.loop.changed(Ref.of(found).key)
 
     def name(self, parent: Parent) -> None:

@@ -74,7 +74,7 @@ class Stand:
         """Deliver watch events until nothing changes."""
         before = None
         while before != (before := self.cluster.objects(RESOURCE)):
-            self.state.library = {Ref.of(each).key: each for each in before}
+            self.state.operator_templates = {Ref.of(each).key: each for each in before}
             self.keeper.changed(Ref.of(template()).key)
             await asyncio.wait_for(self.keeper.still(), scaled(5))
 
