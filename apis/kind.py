@@ -160,7 +160,7 @@ def kinds(families: frozenset[Family] = NATIVE) -> tuple[Kind, ...]:
 
 def parents(families: frozenset[Family] = NATIVE) -> tuple[Kind, ...]:
     """The kinds of these API groups whose objects are parents."""
-    return tuple(kind for kind in kinds(families) if kind.lower is not None)
+    return tuple(kind for kind in kinds(families) if kind.is_parent)
 
 
 def find(group: str, kind: str) -> Kind | None:

@@ -85,6 +85,11 @@ class Kind:
         return word.lower() in names
 
     @property
+    def is_parent(self) -> bool:
+        """Whether its objects manage targets. Tenants, templates and TargetRecords do not."""
+        return self.lower is not None
+
+    @property
     def api_version(self) -> str:
         """`copyhold.dev/v1alpha1`."""
         return f"{self.group}/{self.version}"

@@ -123,7 +123,7 @@ def named_account(subject: Parent) -> Identity | None:
 
 def account_field(subject: Parent) -> str:
     """The field of the spec that names the ServiceAccount."""
-    return "impersonation" if subject.kind.lower is None else "serviceAccount"
+    return "serviceAccount" if subject.kind.is_parent else "impersonation"
 
 
 def own_account(subject: Parent) -> Identity | None:

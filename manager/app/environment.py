@@ -36,7 +36,7 @@ class Switches:
     @property
     def keeps(self) -> bool:
         """Whether Templates are reconciled."""
-        return any(kind.lower is None for kind in self.kinds)
+        return any(not kind.is_parent for kind in self.kinds)
 
 
 def switches(environment: Mapping[str, str]) -> Switches | None:

@@ -29,7 +29,7 @@ class EventHandlers:
 
     def handler(self, kind: Kind) -> Callable[[Event], None]:
         """The handler for a kind of an enabled API group."""
-        if kind.lower is not None:
+        if kind.is_parent:
             return partial(self._parent, kind)
         if kind.family is not Family.NATIVE:
             return self._operator_template

@@ -280,7 +280,7 @@ class Informers:
     # Copyhold's kinds.
 
     def _watch_own_kind(self, kind: Kind) -> Informer:
-        return self._follow(kind.crd_name, resource_of(kind), self._handlers.handler(kind), core=True, atomic=kind.lower is None)
+        return self._follow(kind.crd_name, resource_of(kind), self._handlers.handler(kind), core=True, atomic=not kind.is_parent)
 
     def _watch_disabled_kind(self, kind: Kind) -> Informer:
         """Watch the parents of a disabled API group, so that their targets are not treated as orphans."""

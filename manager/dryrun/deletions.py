@@ -104,7 +104,7 @@ def _is_finalized(key: Key) -> bool:
     kind = find(key.group, key.kind)
     if kind is None:
         return key[:2] == (NAMESPACES.group, NAMESPACES.kind)
-    return kind.lower is not None or kind.family is not Family.NATIVE
+    return kind.is_parent or kind.family is not Family.NATIVE
 
 
 def _owners(deleted: Mapping[Key, Manifest]) -> frozenset[str]:

@@ -21,7 +21,7 @@ async def unhold(cluster: Cluster, now: Callable[[], datetime], families: frozen
     """
     failures: list[tuple[str, Problem]] = []
     for kind in kinds(families):
-        if kind.lower is not None or kind.family is Family.NATIVE:
+        if kind.is_parent or kind.family is Family.NATIVE:
             continue
         resource = await find_resource(cluster, kind)
         if resource is None:

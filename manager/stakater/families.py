@@ -91,4 +91,4 @@ class StatusLoops:
 
 def templates(families: Iterable[Family]) -> list[Kind]:
     """The Template kinds of these API groups."""
-    return [kind for kind in kinds(frozenset(families) & DROP_IN) if kind.lower is None]
+    return [kind for kind in kinds(frozenset(families) & DROP_IN) if not kind.is_parent]

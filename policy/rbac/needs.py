@@ -239,11 +239,7 @@ class _Collector:
             self._add_role(target)
         elif target.kind == _NAMESPACE:
             self._add_assignment(target)
-        elif (
-            (kind := find(*target.kind)) is not None
-            and kind.lower is not None
-            and (kind.family is Family.NATIVE or self.outline.home)
-        ):
+        elif (kind := find(*target.kind)) is not None and kind.is_parent and (kind.family is Family.NATIVE or self.outline.home):
             remedy = (
                 "pipe the output of `copyhold render` to this command too, with `-f -`; "
                 "if it names a ServiceAccount, grant the outer parent's ServiceAccount the verb impersonate on that one"

@@ -19,7 +19,7 @@ def handlers(
     """The handler for each path that `hooks` registers for these API groups."""
     asked: dict[str, Handler] = {}
     for kind in asked_kinds(families):
-        webhook = TemplateWebhook(world, kind) if kind.lower is None else InstanceWebhook(world, kind, missing_template)
+        webhook = InstanceWebhook(world, kind, missing_template) if kind.is_parent else TemplateWebhook(world, kind)
         asked[path_of(kind)] = webhook.review
     for family in families & COLLECTED:
         asked[collection_path(family)] = CollectionWebhook(world, family).review

@@ -122,10 +122,10 @@ def _hooks(family: Family, place: Place, bundle: str) -> list[Manifest]:
 
 
 def _kind_webhook(kind: Kind, place: Place, bundle: str) -> Manifest:
-    operations = ["CREATE", "UPDATE"] if kind.lower is not None else ["DELETE"]
+    operations = ["CREATE", "UPDATE"] if kind.is_parent else ["DELETE"]
     rule = {"apiGroups": [kind.group], "apiVersions": [kind.version], "operations": operations, "resources": [kind.plural]}
     made = webhook(place, bundle, path_of(kind), NAMES[kind.family, kind.kind], seconds=SECONDS, failure="Fail")
-    return made | {"rules": [rule], "sideEffects": "None"} | ({"matchConditions": _CHANGED} if kind.lower is not None else {})
+    return made | {"rules": [rule], "sideEffects": "None"} | ({"matchConditions": _CHANGED} if kind.is_parent else {})
 
 
 def _drift_webhook(place: Place, bundle: str) -> Manifest:

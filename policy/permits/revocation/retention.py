@@ -16,7 +16,7 @@ def with_default_retention(template: Manifest, default: str) -> Manifest:
 def retention_warnings(parents: Iterable[Parent], default: str | None) -> Iterator[str]:
     """One warning for each permit template whose permits leave no record. None stands for an unknown default."""
     for parent in parents if default == "" else ():
-        if parent.kind.lower is None and not text_at(parent.object, "spec", "keepFor"):
+        if not parent.kind.is_parent and not text_at(parent.object, "spec", "keepFor"):
             yield (
                 f"{parent}: its permits are deleted at their end, and are then missing from the access report: "
                 "set spec.keepFor, or the chart value permits.keepFor"
