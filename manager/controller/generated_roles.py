@@ -6,6 +6,9 @@
 | has the annotation `ENDS_WITH_PARENT`, or has lost its root binding | after its parent |
 | is deleted | at once; a prune role after the targets that need it |
 
+The *grantee* of a role is the parent or the permit template for which `copyhold rbac` has generated it. The *root binding*
+lists the roles of the latest run of that command (`policy/rbac/root_binding.py`).
+
 The first two rows also wait for the targets of a template's permits.
 In the last row, a role of `policy.upgrade.roles` also waits for its parent.
 """
@@ -19,7 +22,7 @@ import structlog
 from apis.meta import RBAC, Key, Manifest
 from apis.problems import Forbidden
 from manager.controller.cache import Cache
-from manager.controller.prune_roles import PruneRoleChecks, read_owner
+from manager.controller.prune_roles import PruneRoleChecks, read_grantee
 from manager.controller.queue import Queue
 from manager.controller.status_loop import StatusLoop
 from manager.election.elector import Elector
@@ -58,7 +61,9 @@ from policy.upgrade.roles import awaits_parent, is_earlier_output
 log = structlog.get_logger("copyhold")
 
 NEEDED_DELAY = 30.0
+"""Seconds between two checks of a role that must stay for now."""
 FORBIDDEN_DELAY = 300.0
+"""Seconds until a write that the API server has forbidden is retried."""
 
 _KEPT = ("uid", "name", "namespace", "resourceVersion", "finalizers", "creationTimestamp", "deletionTimestamp")
 _KEPT_ANNOTATIONS = (PRUNE_ROLE, ROLE_LIST, ROLE_NAMESPACES, ENDS_WITH_PARENT)
@@ -86,45 +91,45 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         self._queue = Queue(tenant=lambda key: tenant_at(key.namespace, cache.tenancy))
         self._checks = PruneRoleChecks(cluster, cache, now)
         self._outdated: dict[Key, tuple[str, datetime]] = {}  # the UID, and when this replica first saw it deleted or replaced
-        self._served: dict[Key, str] = {}  # those whose parent this replica has seen, with their UIDs
-        self._ended: dict[Key, datetime] = {}  # when this replica first missed their parent
+        self._seen_with_grantee: dict[Key, str] = {}  # the UIDs of the roles whose grantee this replica has seen
+        self._grantee_missing_since: dict[Key, datetime] = {}  # by role
 
     def take(self, kind: str, event: Event) -> None:
         """Handle a watch event of a role or a binding. The cost does not depend on the number of roles."""
         metadata = event.object["metadata"]
         key = Key(RBAC, kind, metadata.get("namespace", ""), metadata["name"])
-        if (parent := parent_of_role(key.name)) is None:
+        if (grantee := parent_of_role(key.name)) is None:
             return
         is_present = event.type != "DELETED" and is_generated(event.object)
         if not is_present and key not in self._cache.roles:
             return
-        self.role_changed(key, parent)
+        self.role_changed(key, grantee)
         self._queue_prune_role(key)
-        roles = self._cache.roles_by_parent.setdefault(parent, set())
+        roles = self._cache.roles_by_parent.setdefault(grantee, set())
         if is_present:
             self._cache.roles[key] = _cached(metadata) | {
-                "stays_for_parent": is_earlier_output(event.object) and not is_template(parent)
+                "stays_for_parent": is_earlier_output(event.object) and not is_template(grantee)
             }
             roles.add(key)
         else:
-            for known in (self._cache.roles, self._outdated, self._served, self._ended):
+            for known in (self._cache.roles, self._outdated, self._seen_with_grantee, self._grantee_missing_since):
                 known.pop(key, None)
             roles.discard(key)
-            self._note_need(key, parent, is_needed=False)
+            self._note_need(key, grantee, is_needed=False)
         if not roles:
-            del self._cache.roles_by_parent[parent]
+            del self._cache.roles_by_parent[grantee]
         self.changed(key)
         self._queue_prune_role(key)
-        if key == root_binding(key) and parent in self._cache.roles_by_parent:
-            self._queue.follow(parent)
+        if key == root_binding(key) and grantee in self._cache.roles_by_parent:
+            self._queue.follow(grantee)
 
-    def _note_need(self, key: Key, owner: Key, *, is_needed: bool) -> None:
+    def _note_need(self, key: Key, grantee: Key, *, is_needed: bool) -> None:
         """Let the parent report the old prune roles that stay for its targets."""
         needed = self._cache.needed_roles
         if is_needed == (key in needed):
             return
         (needed.add if is_needed else needed.remove)(key)
-        if key.namespace == owner.namespace and (parent := self._cache.find(owner)):
+        if key.namespace == grantee.namespace and (parent := self._cache.find(grantee)):
             self._report(parent.uid)
 
     def _queue_prune_role(self, main: Key) -> None:
@@ -132,14 +137,14 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             for kind in (main.kind, main.kind.removesuffix("Binding")):
                 self.changed(main._replace(kind=kind, name=name))
 
-    def grantee_changed(self, parent: Key | None) -> None:
-        """Queue a parent, or all parents. In the queue, a parent stands for all its roles."""
-        if parent is None:
+    def grantee_changed(self, grantee: Key | None) -> None:
+        """Queue a grantee, or all of them for None. In the queue, a grantee stands for all its roles."""
+        if grantee is None:
             for key in self._cache.roles_by_parent:
                 self.changed(key)
-        elif parent in self._cache.roles_by_parent:
-            self._checks.outdate(parent)
-            self._queue.follow(parent)
+        elif grantee in self._cache.roles_by_parent:
+            self._checks.expire_read(grantee)
+            self._queue.follow(grantee)
 
     async def _reconcile(self, key: Key) -> None:
         await asyncio.sleep(0)  # most reconciles send no request, so a long queue would block the event loop
@@ -154,17 +159,19 @@ class GeneratedRoleLoop(StatusLoop[Key]):
 
     async def _settle(self, key: Key, manifest: Manifest) -> None:
         metadata = manifest["metadata"]
-        owner = parent_of_role(key.name)
-        assert owner is not None  # noqa: S101 - `take` caches no other role
+        grantee = parent_of_role(key.name)
+        assert grantee is not None  # noqa: S101 - `take` caches no other role
         resource = RBAC_RESOURCES[key.kind]
         try:
             if terminating(manifest):
-                await self._release(key, owner, manifest)
-            elif await self._has_ended(key, owner, metadata) or await self._is_obsolete(key, owner, metadata):
+                await self._remove_finalizer_if_due(key, grantee, manifest)
+            elif await self._has_ended(key, grantee, metadata) or await self._is_obsolete(key, grantee, metadata):
                 await self._delete(key, metadata)
             else:  # RBAC needs neither `bind` nor `escalate` for a finalizer
-                is_guarded = (is_prune_role(key) or manifest["stays_for_parent"]) and await self._guards(key, owner, metadata)
-                await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=is_guarded)
+                needs_finalizer = (is_prune_role(key) or manifest["stays_for_parent"]) and await self._needs_finalizer(
+                    key, grantee, metadata
+                )
+                await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=needs_finalizer)
         except Forbidden as problem:
             log.warning(self.failure, role=str(key), reason=str(problem.reason), message=str(problem))
             self.later(key, FORBIDDEN_DELAY)
@@ -177,53 +184,53 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         await self._cluster.delete(resource, key.namespace, key.name, uid=metadata["uid"], resource_version=version)
         log.info("generated role deleted", role=str(key))
 
-    def _is_cached(self, owner: Key) -> bool:
-        return owner in self._cache.permit_template_keys or self._cache.find(owner) is not None
+    def _is_cached(self, grantee: Key) -> bool:
+        return grantee in self._cache.permit_template_keys or self._cache.find(grantee) is not None
 
-    async def _guards(self, key: Key, owner: Key, metadata: Manifest) -> bool:
+    async def _needs_finalizer(self, key: Key, grantee: Key, metadata: Manifest) -> bool:
         """Whether a role that outlives its deletion needs the finalizer. The cache may lag, or lack the parent's API group."""
-        if self._is_cached(owner):
+        if self._is_cached(grantee):
             return True
         if FINALIZER not in (metadata.get("finalizers") or ()):
             return False
-        if is_template(owner) and await self._checks.waiting_runners(key, owner):
+        if is_template(grantee) and await self._checks.waiting_runners(key, grantee):
             self.later(key, NEEDED_DELAY)
             return True
-        return await read_owner(self._cluster, owner) is not None
+        return await read_grantee(self._cluster, grantee) is not None
 
-    async def _has_ended(self, key: Key, owner: Key, metadata: Manifest) -> bool:
+    async def _has_ended(self, key: Key, grantee: Key, metadata: Manifest) -> bool:
         """Whether a role ends with its parent, and that parent is deleted."""
-        if self._is_cached(owner):
-            self._served[key] = metadata["uid"]
-            self._ended.pop(key, None)
+        if self._is_cached(grantee):
+            self._seen_with_grantee[key] = metadata["uid"]
+            self._grantee_missing_since.pop(key, None)
             return False
-        is_marked = ENDS_WITH_PARENT in metadata["annotations"]
-        if not is_marked and not is_stranded(key, self._cache.roles):
+        ends_with_parent = ENDS_WITH_PARENT in metadata["annotations"]
+        if not ends_with_parent and not is_stranded(key, self._cache.roles):
             return False
-        end = self._ended.setdefault(key, self._now()) + RETURN_DELAY
-        if self._served.get(key) != metadata["uid"]:
+        end = self._grantee_missing_since.setdefault(key, self._now()) + RETURN_DELAY
+        if self._seen_with_grantee.get(key) != metadata["uid"]:
             end = max(end, parse_time(metadata["creationTimestamp"]) + PARENT_DELAY)
         if self._now() < end:
             self.later(key, min((end - self._now()).total_seconds(), NEEDED_DELAY))
             return False
-        if is_template(owner) and await self._checks.has_permits(owner):
+        if is_template(grantee) and await self._checks.has_permits(grantee):
             self.later(key, NEEDED_DELAY)
             return False
-        if not is_marked and not is_stranded(key, await self._read_bindings(key)):
+        if not ends_with_parent and not is_stranded(key, await self._read_bindings(key)):
             return False
-        return await read_owner(self._cluster, owner) is None
+        return await read_grantee(self._cluster, grantee) is None
 
-    async def _is_obsolete(self, key: Key, owner: Key, metadata: Manifest) -> bool:
-        """Whether a role has left the output, and no target needs it."""
+    async def _is_obsolete(self, key: Key, grantee: Key, metadata: Manifest) -> bool:
+        """Whether the root binding no longer lists a role, and no target needs it."""
         if not is_replaced(key, self._cache.roles):
             self._outdated.pop(key, None)
-            self._note_need(key, owner, is_needed=False)
+            self._note_need(key, grantee, is_needed=False)
             return False
         if (left := self._outdated_since(key, metadata) + GRACE - self._now()) > timedelta():
             self.later(key, min(left.total_seconds(), NEEDED_DELAY))
             return False
         self.later(key, NEEDED_DELAY)
-        return not await self._stays(key, owner, metadata) and is_replaced(key, await self._read_bindings(key))
+        return not await self._stays_for_target(key, grantee, metadata) and is_replaced(key, await self._read_bindings(key))
 
     async def _read_bindings(self, key: Key) -> dict[Key, Manifest]:
         """The bindings that can list a role, from the API server. Their watch may lag."""
@@ -239,59 +246,70 @@ class GeneratedRoleLoop(StatusLoop[Key]):
             self._outdated[key] = metadata["uid"], self._now()
         return self._outdated[key][1]
 
-    async def _release(self, key: Key, owner: Key, manifest: Manifest) -> None:
+    async def _remove_finalizer_if_due(self, key: Key, grantee: Key, manifest: Manifest) -> None:
         """Let a deleted role end as soon as it may. The finalizer alone is no reason to wait, because a tenant can add it."""
         resource, metadata = RBAC_RESOURCES[key.kind], manifest["metadata"]
         if FINALIZER not in (metadata.get("finalizers") or ()):
             if key.kind == "Role":  # it still grants its rules, and a tenant can add a finalizer
                 patch = {"metadata": {"uid": metadata["uid"]}, "rules": None}
                 await self._cluster.merge_patch(resource, key.namespace, key.name, patch)
-        elif is_prune_role(key) and not self._is_applied_again(key, metadata) and await self._stays(key, owner, metadata):
+        elif (
+            is_prune_role(key)
+            and not self._is_applied_again(key, metadata)
+            and await self._stays_for_target(key, grantee, metadata)
+        ):
             self.later(key, NEEDED_DELAY)
-        elif manifest["stays_for_parent"] and (delay := await self._parent_delay(key, owner, metadata)):
+        elif manifest["stays_for_parent"] and (delay := await self._parent_delay(key, grantee, metadata)):
             self.later(key, delay)
         else:
             await set_finalizers(self._cluster, resource, metadata, [FINALIZER], present=False)
 
-    async def _parent_delay(self, key: Key, owner: Key, metadata: Manifest) -> float:
+    async def _parent_delay(self, key: Key, grantee: Key, metadata: Manifest) -> float:
         """The seconds until the next check of a deleted role that stays for its parent, or 0 if it must end."""
-        if self._must_end(key, owner, metadata):
+        if self._must_end(key, grantee, metadata):
             return 0.0
         now = self._now()
         # A revert cannot apply a role while it is being deleted, so one that an edit has replaced gets no grace.
         end = now if is_edited_away(key, self._cache.roles) else parse_time(metadata["deletionTimestamp"]) + GRACE
         # The cache may lag, or lack the parent's API group.
-        if awaits_parent(self._cache.find(owner), end, now) or awaits_parent(await read_owner(self._cluster, owner), end, now):
+        if awaits_parent(self._cache.find(grantee), end, now) or awaits_parent(
+            await read_grantee(self._cluster, grantee), end, now
+        ):
             return min((end - now).total_seconds(), NEEDED_DELAY) if now < end else NEEDED_DELAY
         return 0.0
 
-    def _must_end(self, key: Key, owner: Key, metadata: Manifest) -> bool:
-        """Whether a tenant can use a deleted or replaced role that has reached its limit, or its namespace is deleted."""
-        parent = self._cache.find(owner)
-        is_exposed = bool(owner.namespace or (parent and exposure(parent, self._cache.tenancy.owner)))
-        return (self._is_late(key, metadata) and is_exposed) or terminating(self._cache.namespaces.get(key.namespace))
+    def _must_end(self, key: Key, grantee: Key, metadata: Manifest) -> bool:
+        """Whether an old role must end now: a tenant can still use it after `TENANT_LIMIT`, or its namespace is deleted."""
+        parent = self._cache.find(grantee)
+        is_exposed = bool(grantee.namespace or (parent and exposure(parent, self._cache.tenancy.owner)))
+        return (self._exceeds_tenant_limit(key, metadata) and is_exposed) or terminating(
+            self._cache.namespaces.get(key.namespace)
+        )
 
-    def _is_late(self, key: Key, metadata: Manifest) -> bool:
+    def _exceeds_tenant_limit(self, key: Key, metadata: Manifest) -> bool:
         return self._outdated_since(key, metadata) + TENANT_LIMIT <= self._now()
 
-    async def _stays(self, key: Key, owner: Key, metadata: Manifest) -> bool:
+    async def _stays_for_target(self, key: Key, grantee: Key, metadata: Manifest) -> bool:
         """Whether a deleted or replaced role stays for a target."""
         since = self._outdated_since(key, metadata)
-        if self._must_end(key, owner, metadata):
+        if self._must_end(key, grantee, metadata):
             return False
         if not is_prune_role(key):
-            return is_template(owner) and await self._checks.has_permits(owner)
+            return is_template(grantee) and await self._checks.has_permits(grantee)
 
-        if is_template(owner):  # it may be deleted too, so the records show an exposed runner
-            homes = {runner.partition("/")[0] for runner in await self._checks.waiting_runners(key, owner)}
-            is_needed = any(not self._is_late(key, metadata) or home not in self._cache.tenancy.owner for home in homes)
+        if is_template(grantee):  # the template may be deleted too, so only the records show whether a tenant can use a runner
+            runner_namespaces = {runner.partition("/")[0] for runner in await self._checks.waiting_runners(key, grantee)}
+            is_needed = any(
+                not self._exceeds_tenant_limit(key, metadata) or namespace not in self._cache.tenancy.owner
+                for namespace in runner_namespaces
+            )
         else:
-            is_needed = await self._checks.is_needed(key, owner)
-        self._note_need(key, owner, is_needed=is_needed and key in self._cache.roles)
-        return is_needed or not self._checks.has_read_since(owner, since)
+            is_needed = await self._checks.is_needed(key, grantee)
+        self._note_need(key, grantee, is_needed=is_needed and key in self._cache.roles)
+        return is_needed or not self._checks.has_read_since(grantee, since)
 
     def _is_applied_again(self, key: Key, metadata: Manifest) -> bool:
-        """Whether an output has named a prune role after its deletion, as in a revert. It can be created only after its end."""
+        """Whether a binding has named a prune role after its deletion, as in a revert. Its finalizer would block the create."""
         roles = self._cache.roles
         if is_replaced(key, roles):
             return False
