@@ -46,14 +46,14 @@ from policy.plan.ownership.precedence import unforceable_conflicts
 from policy.plan.ownership.transfers import after_transfer, may_inherit, predicted_note
 from policy.plan.writing.apply_body import PreparedApply, to_apply
 from policy.plan.writing.recreation import changes_type
-from policy.plan.writing.rejections import claim, leftovers, recreates, with_remedy
+from policy.plan.writing.rejections import leftovers, recreates, take_leftovers_patch, with_remedy
 from policy.plan.writing.write_options import (
     as_sole_owner,
-    lacks_owner,
-    marks_update,
+    may_have_lost_entry,
+    metadata_update,
     needs_live_object,
     prepare_apply,
-    reclaimed_entries,
+    rebuilt_entries,
     without,
 )
 from policy.settings import DEFAULTS, ControllerSettings
@@ -161,7 +161,7 @@ class DryRun:
     async def check_delete(self, decision: Decision, owner: Owner, argument: str) -> None:
         """Raise Forbidden if neither the present nor the recorded ServiceAccount may delete a target."""
         record, key = decision.item.record, decision.key
-        if record is None or owner.itself or not owner.account:
+        if record is None or owner.as_controller or not owner.account:
             return
         request = {
             "verb": "delete",
@@ -223,7 +223,9 @@ class DryRun:
         before = await self._read(resource_of(desired), decision, owner) if decision.item.live else None
         if decision.item.live and before is None:  # it is only in the files
             return Preview()
-        if before is not None and (decision.former or decision.metadata_only or as_sole_owner(decision, owner, before) != before):
+        if before is not None and (
+            decision.lost_entry_of or decision.metadata_only or as_sole_owner(decision, owner, before) != before
+        ):
             return _simulate(decision, owner, before)  # the patch that precedes the apply has no dry run
         try:
             writing = _prepare(decision, owner, before, await stored_entries(self._cluster, owner, decision, before or {}))
@@ -235,7 +237,7 @@ class DryRun:
                 after = (await send_apply(self._cluster, owner, writing, dry_run=True)).object
                 note = None
         except Conflict as problem:
-            wiped = lacks_owner(decision, problem)
+            wiped = may_have_lost_entry(decision, problem)
             return _simulate(decision, owner, before) if before and wiped else Preview(taken=problem.fields)
         except Rejected as problem:
             if before is None:
@@ -258,7 +260,7 @@ class DryRun:
         if recreates(decision, owner, problem):
             await check_recreate(self._cluster, owner, decision, problem, self._settings)
             return replace(_simulate(decision, owner, before), recreated=True)
-        if not claim(decision, owner, before, leftovers(decision, problem)):
+        if not take_leftovers_patch(decision, owner, before, leftovers(decision, problem)):
             raise with_remedy(decision, owner, problem)
         return _simulate(decision, owner, before)
 
@@ -266,7 +268,7 @@ class DryRun:
 def _is_plain_release(decision: Decision, owner: Owner, live: Manifest) -> bool:
     """Whether the release is one apply. The patch that precedes other releases has no dry run."""
     prepared = before_release(live, owner.manager, decision.item.managed_by)
-    has_patch = decision.former or merged_paths(live, owner.parent) or replacing(live, entries_of(prepared))
+    has_patch = decision.lost_entry_of or merged_paths(live, owner.parent) or replacing(live, entries_of(prepared))
     return not has_patch and not owner.temporary
 
 
@@ -300,7 +302,7 @@ def _simulate(decision: Decision, owner: Owner, live: Manifest) -> Preview:
     assert desired is not None  # noqa: S101 - only desired targets are applied
     if decision.metadata_only:
         inherited = after_transfer(decision, owner, live)[0] if may_inherit(decision, owner) else live
-        body = marks_update(decision, owner, inherited)
+        body = metadata_update(decision, owner, inherited)
         after = simulate_apply(inherited, body, owner.manager)
         return Preview(marks=True, result=with_owner(inherited, after, body, owner.manager))
     if changes_type(decision, owner, live):
@@ -309,7 +311,7 @@ def _simulate(decision: Decision, owner: Owner, live: Manifest) -> Preview:
         )
         return replace(_compare(live, after, {}), recreated=True)
     if decision.verb == Verb.APPLY:
-        live = with_entries(live, reclaimed_entries(decision, owner, live))
+        live = with_entries(live, rebuilt_entries(decision, owner, live))
         live = as_sole_owner(decision, owner, live)
     inherits = may_inherit(decision, owner)
     inherited = after_transfer(decision, owner, live)[0] if inherits else live

@@ -131,4 +131,4 @@ def _with_lost_entry(decision: Decision, owner: Owner) -> Decision:
     if item.live.held_by(owner.manager) is not None or not is_managed(item, owner):
         return decision
     origin = restored_origin(item, owner)
-    return replace(decision, former=owner.parent if origin is None else origin.parent)
+    return replace(decision, lost_entry_of=owner.parent if origin is None else origin.parent)

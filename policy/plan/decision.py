@@ -42,9 +42,9 @@ class Owner:
     parent: str
     account: str
     temporary: bool = False  # the targets that it created are deleted when it ends, unless a successor has joined them
-    itself: bool = False  # the controller uses its own permissions, to revoke targets when the ServiceAccount no longer can
+    as_controller: bool = False  # no impersonation: the controller revokes targets when the ServiceAccount no longer can
     finalizer: str = ""  # it is on each target until the target is removed
-    final: bool = False  # a target that counts as done may never be reconciled again
+    may_freeze: bool = False  # the parent is an instance that may never reconcile a finished target again
     title: str = ""  # `<Kind>/<namespace>/<name>`, if the parent writes the origin annotation
     controller_namespace: str = ""
     blocks: frozenset[Key] = frozenset()  # the objects whose deletion waits for that of the parent
@@ -76,17 +76,17 @@ class Owner:
 
 @value_class
 class Override:
-    """A permit of a global template in an object of a GlobalTenantResource (`policy/permits/exceptions`)."""
+    """An exception: a permit of a global template that changes fields of a GlobalTenantResource's target."""
 
     hold: Holding
-    title: str  # with its end
+    title: str  # the permit's name and end, for messages
     active: bool  # otherwise the parent may overwrite its fields
     continues: bool = False  # it belongs to this permit's chain of follow-ups, or it ends before this booking starts
 
 
 @value_class
 class Item:
-    """The inputs of the decision about one target."""
+    """The inputs of the decision about one target. It is not an item of `forEach`, which is `Desired.item`."""
 
     key: Key
     desired: Desired | None
@@ -173,14 +173,15 @@ class Decision:
     message: str = ""
     created: bool = False
     metadata_only: bool = False  # the content stays, but Copyhold's labels and annotations must be updated
-    former: str = ""  # the UID of the parent whose managedFields entry must be rebuilt first: this one, or its predecessor
+    # A parent's UID if its managedFields entry must be rebuilt first: this parent's, or its UID before a restore.
+    lost_entry_of: str = ""
     labels_orphan: bool = False  # the object gets a label that protects it from another parent, and keeps its container
     keeps_origin: bool = False  # the orphan stays marked with its parent's name, because its deletion is only unconfirmed
     former_owners: frozenset[str] = frozenset()  # the UIDs of the owner references that an orphan loses
     has_inherited: bool = False  # fields have just passed to the parent, and their previous owner may claim them again
     skips_wave: bool = False  # its item has left, or may have withdrawn access
     left_out: Reason | None = None  # the apply leaves out fields because of an exception, and the record gets this reason
-    insists: bool = False  # its writes are bound only to the object's UID, because another client keeps changing the object
+    pins_only_uid: bool = False  # its writes omit the resourceVersion, because another client keeps changing the object
 
     @property
     def key(self) -> Key:
@@ -215,7 +216,7 @@ class Decision:
 
     @property
     def forces_all(self) -> bool:
-        """Whether the apply can be forced without a look at its conflicts."""
+        """Whether the apply can be forced without checking its conflicts."""
         return self.forces and not self.item.superiors
 
     @property
@@ -232,7 +233,7 @@ class Decision:
     @property
     def may_be_restored(self) -> bool:
         """Whether a restore may write what the apply must keep: rebuilt managedFields, or generated values."""
-        return bool(self.former) or (self.item.desired is not None and self.item.desired.write_options.generated)
+        return bool(self.lost_entry_of) or (self.item.desired is not None and self.item.desired.write_options.generated)
 
     @property
     def writes(self) -> bool:

@@ -301,7 +301,7 @@ def _after_failure(decision: Decision, owner: Owner, problem: Problem) -> Record
         record = decision.item.record
         return None if record is None else failed(record, problem.reason, problem.advice)
     record = decision.item.record or first_record(desired)
-    if isinstance(problem, Forbidden) and problem.namespace_terminating and not owner.final:
+    if isinstance(problem, Forbidden) and problem.namespace_terminating and not owner.may_freeze:
         return replace(record, ok=True, reason=Reason.TERMINATING, message="") if record.uid else None
     return _failed_record(decision, desired, owner, problem)
 

@@ -176,7 +176,7 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
     if desired is None:
         return record
     if record is None:
-        if not restored and not decision.former:
+        if not restored and not decision.lost_entry_of:
             return None
         record = replace(first_record(desired), account=owner.account, ok=True)
 

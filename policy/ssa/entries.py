@@ -140,7 +140,7 @@ def keeper(api_version: str) -> Manifest:
     return {"manager": UNKNOWN, "operation": "Update", "apiVersion": api_version}
 
 
-def reclaimed(found: Manifest, holder: str, former: str, manifest: Manifest, *, created: bool) -> Entries:
+def with_rebuilt_entry(found: Manifest, holder: str, former: str, manifest: Manifest, *, created: bool) -> Entries:
     """Rebuild a parent's entry after a restore or a loss of managedFields. `former` is the parent's UID in the object's labels.
 
     The entry inherits the fields of that parent, and owns its labels and annotations, so that the next apply replaces them. An

@@ -104,7 +104,7 @@ def left_origin(key: Key, stated: Iterable[Origin]) -> Origin | None:
     return next((origin for origin in stated if origin.is_left and origin.is_about(key)), None)
 
 
-def unguarded(metadata: Manifest) -> list[str]:
+def forgeable_annotations(metadata: Manifest) -> list[str]:
     """The annotations that any user may have written: those of a parent without its label, and the origins without MANAGED."""
     labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
     named = {key.rpartition("/")[2] for key in annotations if key.startswith((ORIGIN_PREFIX, OVERRIDDEN_PREFIX, TARGET_PREFIX))}

@@ -35,9 +35,9 @@ from policy.ssa.lineage import fingerprint
 from policy.ssa.origin import (
     Origin,
     display_title,
+    forgeable_annotations,
     origins,
     protection_in,
-    unguarded,
 )
 from policy.ssa.payload import KEEP, digest_of, is_mark
 from policy.ssa.retention import Retention, retention_of
@@ -132,7 +132,7 @@ class Live:
     controller: str = ""  # the UID in its controller owner reference
     origins: tuple[Origin, ...] = field(default=(), compare=False)  # only if the object was read; the index omits them
     lists: bool = field(default=False, compare=False)  # only if it was read: any parent has merged entries into lists
-    unguarded: bool = False  # it has annotations of a parent that any user may have written
+    has_forgeable_annotations: bool = False  # see `forgeable_annotations`
     retention: Retention = Retention.DELETE  # only instances act on it
     generation: int = field(default=0, compare=False)  # only if the object was read or written; the index omits it
     replications: tuple[str, ...] = field(default=(), compare=False)  # only if it was read: see `replication_of`
@@ -163,7 +163,7 @@ def observe(manifest: Manifest) -> Live:
         live,
         origins=tuple(origins(metadata)),
         lists=any(key.startswith(LISTS_PREFIX) for key in metadata.get("annotations") or ()),
-        unguarded=bool(unguarded(metadata)),
+        has_forgeable_annotations=bool(forgeable_annotations(metadata)),
         replications=tuple(filter(None, map(replication_of, metadata.get("managedFields") or ()))),
         earlier_permits=tuple(earlier_permits(metadata)),
         pending_owners=pending_owners_in(metadata),

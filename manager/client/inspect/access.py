@@ -14,7 +14,7 @@ from manager.reconcile.pruning.bindings import read_binding, read_subjects
 from manager.reconcile.pruning.revocation import judge_access
 from policy.kube.contents import is_binding
 from policy.plan.decide import Owner, Verb
-from policy.plan.writing.write_options import has_merged, member
+from policy.plan.writing.write_options import has_merged, list_member
 from policy.removal.access import AccessRule, Unfinished, is_unapplied
 from policy.ssa.merge_lists import own_entries
 
@@ -29,7 +29,7 @@ async def with_subjects(reader: ClusterReader, owner: Owner, target: PlannedTarg
     new = _grants(target.preview.result or {})
     if decision.verb == Verb.RELEASE and before is not None:
         if has_merged(decision):
-            old = _grants(before | {"subjects": own_entries(before, member(decision, owner), ".subjects")})
+            old = _grants(before | {"subjects": own_entries(before, list_member(decision, owner), ".subjects")})
         elif ".subjects" not in target.preview.falls:
             return target
     old_role, new_role = (text_at(each or {}, "roleRef", "name") for each in (before, target.preview.result))

@@ -76,7 +76,7 @@ async def end_access(cluster: ApiCluster, namespace: str, now: Callable[[], date
     options = ExecuteOptions(cluster, now, (await living(cluster)).__contains__)
     failures: list[UninstallFailure] = []
     for permit in await every(cluster, grants):
-        owner = Owner(permit.manager, permit.uid, "", temporary=True, itself=True, controller_namespace=namespace)
+        owner = Owner(permit.manager, permit.uid, "", temporary=True, as_controller=True, controller_namespace=namespace)
         try:
             records = (await targets_of(cluster, permit)).values()
             failed = [
@@ -130,7 +130,7 @@ async def _end_now(
     ended = sorted((replace(one, until="") for one in permits), key=lambda one: not one.created)
     failures = []
     for permit in ended:
-        owner = Owner(permit.manager, permit.uid, "", temporary=True, itself=True)
+        owner = Owner(permit.manager, permit.uid, "", temporary=True, as_controller=True)
         rule = partial(decide_leftover, permit=permit, deleted=ended, now=options.now(), controller_namespace=namespace)
         failures += await _revoke(cluster, options, owner, record, rule)
     return failures

@@ -238,7 +238,7 @@ async def _execute(ctx: ReconcileContext, plan_ctx: PlanContext, decision: Decis
 
 
 def _as_controller(permit: PermitMarks) -> Owner:
-    return Owner(permit.manager, permit.uid, "", temporary=True, itself=True)
+    return Owner(permit.manager, permit.uid, "", temporary=True, as_controller=True)
 
 
 async def _write(plan_ctx: PlanContext, permit: PermitMarks, write: Callable[[Owner], Awaitable[None]]) -> None:

@@ -76,7 +76,7 @@ async def _revoke_without_runner(ctx: ReconcileContext, state: ParentState, reco
         _Substitute(replace(runner, account=theirs.account), f"ServiceAccount {theirs.account} of {parent} released it", theirs)
         for parent, theirs in await _managing_parents(plan_ctx, permit, record)
     ]
-    substitutes.append(_Substitute(replace(runner, itself=True), "the controller revoked it itself"))
+    substitutes.append(_Substitute(replace(runner, as_controller=True), "the controller revoked it itself"))
 
     for substitute in substitutes:
         outcome = await _attempt(ctx, plan_ctx, permit, record, substitute)
@@ -120,7 +120,7 @@ async def _attempt(
 ) -> Outcome | None:
     """Plan and execute the removal as the runner would. Returns None if the substitute cannot or must not do that."""
     owner = substitute.owner
-    reader = actor_for(replace(owner, itself=False))  # it reads only what the controller may not
+    reader = actor_for(replace(owner, as_controller=False))  # it reads only what the controller may not
     assert reader is not None  # noqa: S101 - only the controller has no actor
     request = PlanRequest(ctx.clock.now(), fresh=frozenset({record.key}))
     try:
@@ -138,7 +138,7 @@ async def _empty_terminating(ctx: ReconcileContext, state: ParentState, record: 
     try:
         async with removing_finalizers_if_refused(ctx.cluster, record, owner):
             try:
-                await empty(ctx.cluster, record, replace(owner, itself=True))
+                await empty(ctx.cluster, record, replace(owner, as_controller=True))
             except Forbidden:  # with limited impersonation, the controller lacks the verb `bind`
                 await empty(ctx.cluster, record, owner)
     except (Gone, Stale):
@@ -168,7 +168,7 @@ async def removing_finalizers_if_refused(cluster: Cluster, record: Record, owner
         yield
     except Blocked:
         try:
-            is_removed = await _patch(cluster, record, replace(owner, itself=True), finalizer_patch)
+            is_removed = await _patch(cluster, record, replace(owner, as_controller=True), finalizer_patch)
         except Blocked:
             is_removed = False
         if not is_removed:

@@ -9,7 +9,7 @@ from apis.problems import Blocked, Invalid, Rejected, TooLarge
 from apis.reasons import Reason
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.actions.removing import apply_nothing, prepare_release, read_for_release, remove
-from manager.reconcile.applying.ssa import actor_for, check_unchanged, patch, read, reclaim, resource_for, try_read
+from manager.reconcile.applying.ssa import actor_for, check_unchanged, patch, read, repair_ownership, resource_for, try_read
 from manager.reconcile.planning.live import read_metadata
 from policy.kube.contents import has_data
 from policy.permits.exceptions.end import ended, removal_patch, with_earlier_owners
@@ -33,13 +33,13 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
         try:
             return await _release(options, owner, decision)
         except TooLarge:  # a user has filled the object, so the end must not need any space
-            return await _remove_added_fields(options, owner, replace(decision, insists=True))
+            return await _remove_added_fields(options, owner, replace(decision, pins_only_uid=True))
 
 
 async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     if decision.reason == Reason.RESTORED:
         return await _remove_added_fields(options, owner, decision)
-    decision = await reclaim(options.cluster, owner, decision) or decision
+    decision = await repair_ownership(options.cluster, owner, decision) or decision
     had_entry = _has_entry(decision, owner)
     try:
         decision = await _restore_values(options, owner, decision)
@@ -108,12 +108,12 @@ async def insisting(options: ExecuteOptions, owner: Owner, decision: Decision) -
     live = None if found is None else observe(found)
     if live is None or live.uid != planned.uid or _holders(live) != _holders(planned):
         return None
-    return replace(decision, item=replace(decision.item, live=live), insists=True)
+    return replace(decision, item=replace(decision.item, live=live), pins_only_uid=True)
 
 
 def _may_insist(decision: Decision) -> bool:
     """Whether the end of a permit may ignore other clients' writes. Data would be at risk."""
-    if decision.insists or decision.reason == Reason.RESTORED:
+    if decision.pins_only_uid or decision.reason == Reason.RESTORED:
         return False
     return decision.verb == Verb.RELEASE or (decision.verb == Verb.REMOVE and not has_data(decision.item.record))
 

@@ -14,7 +14,7 @@ from manager.reconcile.actions.outcome import ExecuteOptions, Outcome, failure_o
 from manager.reconcile.applying.ssa import (
     actor_for,
     read,
-    reclaim,
+    repair_ownership,
     resource_for,
 )
 from manager.reconcile.applying.transfer import inherit
@@ -22,7 +22,7 @@ from manager.reconcile.applying.writing import write
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.ownership.transfers import with_exclusive_fields
 from policy.plan.records import applied_record, joined_record, settle
-from policy.plan.writing.write_options import marks_update
+from policy.plan.writing.write_options import metadata_update
 from policy.ssa.ownership import Live, field_manager, observe, summarize
 from policy.ssa.payload import marks_only
 
@@ -105,9 +105,9 @@ async def skip(options: ExecuteOptions, owner: Owner, decision: Decision) -> Out
 
 async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     """Update Copyhold's labels and annotations on a target whose condition is false. The other owned fields stay unchanged."""
-    decision = await reclaim(options.cluster, owner, decision) or decision
+    decision = await repair_ownership(options.cluster, owner, decision) or decision
     decision = await inherit(options.cluster, owner, decision)
-    body = marks_update(decision, owner, await read(options.cluster, owner, decision))
+    body = metadata_update(decision, owner, await read(options.cluster, owner, decision))
     key = decision.key
     manager = field_manager(owner.manager)
     actor = actor_for(owner, decision)

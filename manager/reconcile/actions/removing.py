@@ -16,8 +16,8 @@ from manager.reconcile.applying.ssa import (
     patch,
     proof_for,
     read_unchanged_metadata,
-    reclaim,
     remove_target_finalizer,
+    repair_ownership,
     resource_for,
     try_read,
     version_for,
@@ -29,7 +29,7 @@ from policy.plan.hooks import hooks_of
 from policy.plan.ownership.returning import may_return, orphan_digest
 from policy.plan.records import settle
 from policy.plan.rules import after_delete
-from policy.plan.writing.write_options import has_merged, member
+from policy.plan.writing.write_options import has_merged, list_member
 from policy.ssa.entries import entries_of, pinned, replacing, version_test
 from policy.ssa.hand_over import before_release
 from policy.ssa.merge_lists import leave
@@ -67,7 +67,7 @@ async def remove(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
 
 async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
     """Release the parent's fields, and keep the object."""
-    decision = await reclaim(options.cluster, owner, decision) or decision
+    decision = await repair_ownership(options.cluster, owner, decision) or decision
     found = await read_for_release(options, owner, decision)
     rewriting, end = exception_hooks_of(owner).before_release(owner, found)
     unrestricted = replace(owner, local=False)  # only a permit's record changes, which admission would refuse to a local parent
@@ -96,7 +96,7 @@ async def read_for_release(options: ExecuteOptions, owner: Owner, decision: Deci
 async def prepare_release(options: ExecuteOptions, owner: Owner, decision: Decision, found: Manifest, safe: Manifest) -> Decision:
     """Write the managedFields of `safe`, and remove the content that an apply cannot. Returns the decision for the result."""
     safe = with_label_for_others(without_shared_maps(safe, owner.manager), owner.manager)
-    operations = replacing(found, entries_of(safe)) + leave(safe, member(decision, owner))
+    operations = replacing(found, entries_of(safe)) + leave(safe, list_member(decision, owner))
     if decision.labels_orphan:
         operations += _orphan_label(found)
     decision = await patch(options.cluster, owner, decision, pinned(found, operations)) or decision

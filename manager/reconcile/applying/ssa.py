@@ -22,13 +22,13 @@ from policy.plan.writing.write_options import (
     prepare_apply,
     prepare_create,
     prepare_pinned,
-    reclaimed_entries,
+    rebuilt_entries,
     without_former_controller,
 )
 from policy.ssa.agreement import as_stored, without_managers
 from policy.ssa.entries import entries_of, pinned, replacing, unpinned
 from policy.ssa.merge_lists import Lists, lists_in
-from policy.ssa.origin import unguarded
+from policy.ssa.origin import forgeable_annotations
 from policy.ssa.ownership import Live, field_manager, observe, pointer, without_finalizer
 from policy.ssa.payload import annotated, identity_only
 
@@ -38,7 +38,7 @@ def actor_for(owner: Owner, decision: Decision | None = None) -> Actor | None:
 
     A write that inherits fields passes its `decision`, because a transfer lifts the restriction of a local parent.
     """
-    return None if owner.itself else _actor(owner.account, owner.parent, restricted=is_restricted(owner, decision))
+    return None if owner.as_controller else _actor(owner.account, owner.parent, restricted=is_restricted(owner, decision))
 
 
 @lru_cache(maxsize=128)
@@ -49,7 +49,7 @@ def _actor(account: str, parent: str, *, restricted: bool) -> Actor:
 
 def proof_for(owner: Owner) -> str:
     """The parent's UID, which identifies the controller to admission when it impersonates no ServiceAccount."""
-    return owner.parent if owner.itself else ""
+    return owner.parent if owner.as_controller else ""
 
 
 def resource_for(decision: Decision) -> Resource:
@@ -57,24 +57,24 @@ def resource_for(decision: Decision) -> Resource:
     return resource_of(decision.source)
 
 
-async def reclaim(cluster: Cluster, owner: Owner, decision: Decision) -> Decision | None:
+async def repair_ownership(cluster: Cluster, owner: Owner, decision: Decision) -> Decision | None:
     """Rebuild the parent's managedFields entry if it was lost, and remove the annotations that a user may have written.
 
     Returns the decision for the patched object, or None if no patch was needed.
     """
     live = decision.item.live
-    if live is None or not (decision.former or live.unguarded):
+    if live is None or not (decision.lost_entry_of or live.has_forgeable_annotations):
         return None
 
     found = await read_unchanged_metadata(cluster, owner, decision)
-    if decision.former and not entries_of(found):
+    if decision.lost_entry_of and not entries_of(found):
         found = await _track_fields(cluster, owner, decision, live)
 
-    others = (key for key in unguarded(found["metadata"]) if owner.temporary or not key.endswith(owner.parent))
+    others = (key for key in forgeable_annotations(found["metadata"]) if owner.temporary or not key.endswith(owner.parent))
     operations = [{"op": "remove", "path": pointer(("metadata", "annotations", key))} for key in others]
-    if decision.former:
+    if decision.lost_entry_of:
         operations += without_former_controller(decision, found)
-        operations += replacing(found, reclaimed_entries(decision, owner, found))
+        operations += replacing(found, rebuilt_entries(decision, owner, found))
         operations += relocking_patch(decision.item, found)
     return await patch(cluster, owner, decision, pinned(found, operations))
 
@@ -136,20 +136,20 @@ def _require_same_object(decision: Decision, found: Manifest | None) -> Manifest
 def check_unchanged(decision: Decision, found: Manifest) -> None:
     """Raise Stale unless this is the version of the object on which the decision was made."""
     live = decision.item.live
-    if live is None or (found["metadata"]["resourceVersion"] != live.version and not decision.insists):
+    if live is None or (found["metadata"]["resourceVersion"] != live.version and not decision.pins_only_uid):
         raise Stale(f"{decision.key} changed after it was planned")
 
 
 def version_for(decision: Decision) -> str:
     """The resourceVersion to which a removal is bound, or "" for none."""
-    return "" if decision.insists or decision.item.live is None else decision.item.live.version
+    return "" if decision.pins_only_uid or decision.item.live is None else decision.item.live.version
 
 
 async def patch(cluster: Cluster, owner: Owner, decision: Decision, operations: list[Manifest]) -> Decision | None:
     """Send a JSON patch, and return the decision for the patched object. Without operations, return None."""
     if not operations:
         return None
-    if decision.insists and decision.item.live is not None:
+    if decision.pins_only_uid and decision.item.live is not None:
         operations = unpinned(operations, decision.item.live)
     key = decision.key
     actor = actor_for(owner, decision)
@@ -193,13 +193,13 @@ async def prepare(cluster: Cluster, owner: Owner, decision: Decision) -> Prepare
 async def _prepare_for(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> PreparedApply:
     """Build the request for this version of the object."""
     if needs_live_object(decision) or may_release_maps(decision):
-        writing = prepare_apply(decision, owner, found, await stored_entries(cluster, owner, decision, found))
+        request = prepare_apply(decision, owner, found, await stored_entries(cluster, owner, decision, found))
     else:
-        writing = prepare_pinned(decision, owner, found)
+        request = prepare_pinned(decision, owner, found)
     hooks = exception_hooks_of(owner)
     if hooks.must_read(decision, owner):
         check_unchanged(decision, found)
-    return hooks.before_apply(writing, owner, found)
+    return hooks.before_apply(request, owner, found)
 
 
 async def stored_entries(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> Lists:
@@ -244,19 +244,19 @@ async def dry_run(cluster: Cluster, owner: Owner, decision: Decision) -> None:
     await send_apply(cluster, owner, await prepare(cluster, owner, decision), dry_run=True)
 
 
-async def send_apply(cluster: Cluster, owner: Owner, writing: PreparedApply, *, dry_run: bool = False) -> Applied:
+async def send_apply(cluster: Cluster, owner: Owner, request: PreparedApply, *, dry_run: bool = False) -> Applied:
     """Apply, and force it if only merged lists, previous writers or agreeing parents conflict. The body is then pinned.
 
-    On an object with `Item.superiors`, `policy.force` also takes effect only after a look at the conflicts.
+    On an object with `Item.superiors`, `policy.force` also takes effect only after a check of the conflicts.
     """
-    decision = writing.decision
-    body = writing.body
+    decision = request.decision
+    body = request.body
     assert decision.item.desired is not None  # noqa: S101 - only desired targets are applied
     try:
         return await _apply(cluster, owner, decision, body, dry_run=dry_run)
     except Conflict as problem:
-        others = {field: manager for field, manager in problem.fields.items() if field not in writing.merged}
-        others = without_managers(others, writing.previous)
+        others = {field: manager for field, manager in problem.fields.items() if field not in request.merged}
+        others = without_managers(others, request.previous)
         conflicts = unforceable_conflicts(decision, others)
         if conflicts == problem.fields:
             raise

@@ -11,16 +11,16 @@ from apis.values import value_class
 from manager.kube.interfaces import Applied, Cluster
 from manager.kube.permissions import is_allowed_for
 from manager.kube.resources import QUOTAS
-from manager.reconcile.applying.ssa import actor_for, patch, prepare, read, reclaim, resource_for, send, try_read
+from manager.reconcile.applying.ssa import actor_for, patch, prepare, read, repair_ownership, resource_for, send, try_read
 from manager.reconcile.applying.transfer import inherit
 from manager.reconcile.planning.live import listed
 from policy.kube.quota import fits_instead, may_exceed
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.messages.denials import denial_in
 from policy.plan.writing.recreation import changes_role, check_confirmed, check_not_needed, is_secret_copy
-from policy.plan.writing.rejections import claim, leftovers, recreates, with_remedy
+from policy.plan.writing.rejections import leftovers, recreates, take_leftovers_patch, with_remedy
 from policy.plan.writing.write_options import (
-    lacks_owner,
+    may_have_lost_entry,
 )
 from policy.settings import DEFAULTS, ControllerSettings
 from policy.ssa.payload import payload
@@ -43,28 +43,30 @@ UNGUARDED = RecreateGuard()
 
 async def write(cluster: Cluster, owner: Owner, decision: Decision, guard: RecreateGuard = UNGUARDED) -> tuple[Decision, Applied]:
     """Execute a Create, Adopt or Apply. Returns the decision as it was executed. Raises the problems of the requests."""
-    decision = await reclaim(cluster, owner, decision) or decision
+    decision = await repair_ownership(cluster, owner, decision) or decision
     for _ in range(OBSTACLES):
         try:
             decision = await inherit(cluster, owner, decision)
             return await _attempt(cluster, owner, decision)
         except Conflict as problem:
-            if not lacks_owner(decision, problem):
+            if not may_have_lost_entry(decision, problem):
                 raise
-            again = await reclaim(cluster, owner, replace(decision, former=decision.former or owner.parent))
-            if again is None:
+            next_attempt = await repair_ownership(
+                cluster, owner, replace(decision, lost_entry_of=decision.lost_entry_of or owner.parent)
+            )
+            if next_attempt is None:
                 raise
         except Rejected as problem:
-            again = await _resolve_rejection(cluster, owner, decision, problem, guard)
-            if again is None:
+            next_attempt = await _resolve_rejection(cluster, owner, decision, problem, guard)
+            if next_attempt is None:
                 raise with_remedy(decision, owner, problem) from problem
-        decision = again
+        decision = next_attempt
     return await _attempt(cluster, owner, await inherit(cluster, owner, decision))
 
 
 async def _attempt(cluster: Cluster, owner: Owner, decision: Decision) -> tuple[Decision, Applied]:
-    writing = await prepare(cluster, owner, decision)
-    return writing.decision, await send(cluster, owner, writing)
+    request = await prepare(cluster, owner, decision)
+    return request.decision, await send(cluster, owner, request)
 
 
 async def _resolve_rejection(
@@ -73,7 +75,7 @@ async def _resolve_rejection(
     """Take ownership of the live fields that the server rejected, or delete the object. Returns the next decision, if any."""
     if fields := leftovers(decision, problem):
         found = await read(cluster, owner, decision)
-        return await patch(cluster, owner, decision, claim(decision, owner, found, fields))
+        return await patch(cluster, owner, decision, take_leftovers_patch(decision, owner, found, fields))
 
     live = decision.item.live
     key = decision.key
@@ -109,15 +111,19 @@ async def check_recreate(
             raise
         await _check_quotas(cluster, owner, decision, live, body)
     except Forbidden as denied:
-        # A POST has no name, so `resourceNames` never allow it. The refused apply has already passed the check of `bind`.
-        lacks_verb = (changes_role(decision, owner, problem) or is_secret_copy(decision)) and denial_in(denied) is not None
-        if not lacks_verb or not await _may_create_by_name(cluster, owner, decision):
+        # The dry run is a POST, which has no name in its URL, so a role with `resourceNames` never allows it. The real create
+        # is an apply, which such a role does allow. For a binding, the rejected apply has already passed the check of `bind`.
+        may_be_limited_to_names = (changes_role(decision, owner, problem) or is_secret_copy(decision)) and denial_in(
+            denied
+        ) is not None
+        if not may_be_limited_to_names or not await _may_create_by_name(cluster, owner, decision):
             raise
     check_confirmed(decision, problem, live, settings)
     return create
 
 
 async def _may_create_by_name(cluster: Cluster, owner: Owner, decision: Decision) -> bool:
+    """Whether RBAC lets the ServiceAccount create an object with the target's name."""
     key = decision.key
     actor = actor_for(owner)
     target = {"group": key.group, "resource": decision.source.resource, "namespace": key.namespace, "name": key.name}

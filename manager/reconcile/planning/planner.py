@@ -130,8 +130,8 @@ async def plan_units(
     is_unplanned = _unplanned(request, selection, frozen)
     rendering.desired = desired = with_sharers(rendering, intent, plan_ctx.tenancy, records, frozen, is_unplanned)
     # The index does not show Capsule's field managers, and a target that is about to be frozen is never repaired later.
-    unindexed = owner.predecessor or (owner.final and is_restored(parent))
-    fresh = request.fresh.union(desired if unindexed else desired.keys() & records.keys() if owner.final else ())
+    must_read_all = owner.predecessor or (owner.may_freeze and is_restored(parent))
+    fresh = request.fresh.union(desired if must_read_all else desired.keys() & records.keys() if owner.may_freeze else ())
     items = await observe_targets(plan_ctx, inputs, rendering, records, replace(request, frozen=frozen, fresh=fresh))
     items = await Peers(plan_ctx, parent, request.now).compare(await without_detours(items, inputs))
     items = [guarded(item, intent, owner.manager) async for item in paced(items)]
@@ -205,9 +205,9 @@ def _rewinding(reads: Reads) -> Callable[[], None]:
 
 
 async def _owner(plan_ctx: PlanContext, parent: Parent, intent: Intent, identity: Identity) -> Owner:
-    final = bool(intent.instance and plan_ctx.instances and plan_ctx.instances.may_freeze(parent, intent))
+    may_freeze = bool(intent.instance and plan_ctx.instances and plan_ctx.instances.may_freeze(parent, intent))
     predecessor = await target_hooks_of(parent).read_predecessor(plan_ctx.reader, parent)
-    return replace(owner_of(parent, identity, plan_ctx.accounts), final=final, predecessor=predecessor)
+    return replace(owner_of(parent, identity, plan_ctx.accounts), may_freeze=may_freeze, predecessor=predecessor)
 
 
 async def _select(

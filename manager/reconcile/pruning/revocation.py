@@ -150,7 +150,7 @@ async def _apply_without(
         if problem.reason != Reason.FORBIDDEN or not removable:
             raise
         try:
-            await _write_without(ctx, state, replace(owner, itself=True), decision, found, removable)
+            await _write_without(ctx, state, replace(owner, as_controller=True), decision, found, removable)
         except Forbidden as own:  # the remedy concerns the ServiceAccount, and not the controller's own permissions
             raise (problem if isinstance(problem, ImpersonationDenied) else own) from None
         yield removable

@@ -33,8 +33,8 @@ def lacks_required(problem: Rejected, manifest: Manifest, result: Manifest) -> b
     return any(at(result, path) is None and at(manifest, path[:-1]) is not None for path in paths)
 
 
-def claim(decision: Decision, owner: Owner, found: Manifest, fields: Collection[str]) -> list[Manifest]:
-    """The JSON patch that makes the parent the owner of these leftovers, so that its next apply removes them.
+def take_leftovers_patch(decision: Decision, owner: Owner, found: Manifest, fields: Collection[str]) -> list[Manifest]:
+    """The JSON patch that makes the parent the owner of these `leftovers`, so that its next apply removes them.
 
     It is empty if a field is absent, or if another field manager owns one and `force` is off.
     """

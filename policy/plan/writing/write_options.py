@@ -20,7 +20,7 @@ from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.hooks import hooks_of
 from policy.plan.writing.apply_body import PreparedApply, to_apply
 from policy.ssa.dropped import unshared
-from policy.ssa.entries import UNKNOWN, Entries, pinned, reclaimed, replacing, with_entries
+from policy.ssa.entries import UNKNOWN, Entries, pinned, replacing, with_entries, with_rebuilt_entry
 from policy.ssa.field_sets import as_tree, fields_of
 from policy.ssa.ignore_fields import ignoring
 from policy.ssa.merge_lists import Lists, Member, atomic, is_anothers, leave, lists_in, merged
@@ -49,7 +49,7 @@ def _ignored_paths(decision: Decision, desired: Desired) -> tuple[str, ...]:
 
 
 def may_release_maps(decision: Decision) -> bool:
-    """Whether the manifest of an adopted object has changed. Reading the object then protects its unowned keys."""
+    """Whether a changed manifest may drop a whole map of an adopted object. Reading the object then protects its unowned keys."""
     desired = decision.item.desired
     record = decision.item.record
     changed = desired is not None and record is not None and bool(record.payload) and record.payload != desired.digest
@@ -64,11 +64,11 @@ def _has_unowned_keys(decision: Decision) -> bool:
     return kept or not decision.created
 
 
-def reclaimed_entries(decision: Decision, owner: Owner, found: Manifest) -> Entries:
+def rebuilt_entries(decision: Decision, owner: Owner, found: Manifest) -> Entries:
     """The managedFields of a target that was restored or has lost them, with the parent's entry rebuilt."""
     desired = decision.item.desired
     manifest = {"apiVersion": decision.source.ref.api_version} if desired is None or decision.keeps_content else desired.manifest
-    return reclaimed(found, owner.manager, decision.former or owner.parent, manifest, created=decision.created)
+    return with_rebuilt_entry(found, owner.manager, decision.lost_entry_of or owner.parent, manifest, created=decision.created)
 
 
 def without_former_controller(decision: Decision, found: Manifest) -> list[Manifest]:
@@ -82,12 +82,12 @@ def without_former_controller(decision: Decision, found: Manifest) -> list[Manif
     return without_owner(found, stored["uid"]) if same_name else []
 
 
-def lacks_owner(decision: Decision, problem: Conflict) -> bool:
-    """Whether a conflict on a managed object may be caused only by a restore or by lost managedFields."""
-    accidental = (WIPED, UNKNOWN, velero.FIELD_MANAGER)
+def may_have_lost_entry(decision: Decision, problem: Conflict) -> bool:
+    """Whether a conflict may be caused only by the loss of the parent's managedFields entry, as in a restore."""
+    placeholder_managers = (WIPED, UNKNOWN, velero.FIELD_MANAGER)
     if decision.verb != Verb.APPLY:
         return False
-    return any(name in managers for name, managers in product(accidental, problem.fields.values()))
+    return any(name in managers for name, managers in product(placeholder_managers, problem.fields.values()))
 
 
 def has_merged(decision: Decision) -> bool:
@@ -96,9 +96,9 @@ def has_merged(decision: Decision) -> bool:
     return live is not None and (live.lists or any(hold.lists for hold in live.holdings))
 
 
-def member(decision: Decision, owner: Owner) -> Member:
+def list_member(decision: Decision, owner: Owner) -> Member:
     """The parent as a member of the merged lists of a target."""
-    return Member(owner.manager, decision.former or owner.parent)
+    return Member(owner.manager, decision.lost_entry_of or owner.parent)
 
 
 def prepare_create(decision: Decision, owner: Owner, stored: Lists | None = None) -> PreparedApply:
@@ -106,7 +106,7 @@ def prepare_create(decision: Decision, owner: Owner, stored: Lists | None = None
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied
     wanted = {**lists_in(desired.manifest, desired.policy.merge_lists), **(stored or {})}
-    desired = replace(desired, manifest=merged(desired.manifest, wanted, {"metadata": {}}, member(decision, owner)))
+    desired = replace(desired, manifest=merged(desired.manifest, wanted, {"metadata": {}}, list_member(decision, owner)))
     body = payload(desired, owner.parent, owner.account, created=decision.created, version="1", title=owner.title)
     return PreparedApply(decision, body)
 
@@ -134,8 +134,8 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
 
     wanted = atomic({**lists_in(manifest, desired.policy.merge_lists), **(stored or {})}, found)
     keep_unowned = _has_unowned_keys(replace(decision, created=created))
-    leaving = leave(found, member(decision, owner), merging=wanted, manifest=manifest, keep_unowned=keep_unowned)
-    manifest = merged(manifest, wanted, found, member(decision, owner))
+    leaving = leave(found, list_member(decision, owner), merging=wanted, manifest=manifest, keep_unowned=keep_unowned)
+    manifest = merged(manifest, wanted, found, list_member(decision, owner))
 
     uid = found["metadata"]["uid"]
     version = found["metadata"]["resourceVersion"]
@@ -146,7 +146,7 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     only_other_entries = wanted and decision.reason == Reason.DRIFTED and same(body, found)
     reason = Reason.CHANGED if only_other_entries else decision.reason
     decision = replace(decision, created=created, reason=reason)
-    shared = frozenset(path for path in wanted if not is_anothers(found, member(decision, owner), path))
+    shared = frozenset(path for path in wanted if not is_anothers(found, list_member(decision, owner), path))
     return PreparedApply(decision, body, tuple(pinned(found, [*draft.before, *leaving])), shared)
 
 
@@ -159,7 +159,7 @@ def as_sole_owner(decision: Decision, owner: Owner, found: Manifest) -> Manifest
     return with_entries(found, entries) if replacing(found, entries) else found
 
 
-def marks_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
+def metadata_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
     """Build the apply that keeps the owned fields as they are, and updates only Copyhold's labels and annotations."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only a desired target has a condition
@@ -169,16 +169,16 @@ def marks_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:
         manifest = restore_identity(manifest, desired.manifest, desired.write_options.keep)
         if (controller := controller_of(found)) and controller["uid"] != (desired.write_options.owner or {}).get("uid"):
             desired = replace(desired, write_options=replace(desired.write_options, owner=None))  # only one controller is allowed
-    elif decision.former:  # the entry may be lost: own the rendered fields again, with their live values
+    elif decision.lost_entry_of:  # the entry may be lost: own the rendered fields again, with their live values
         manifest = merge_maps(_scalars_at(found, desired.manifest), manifest)
 
     manifest = without_added_metadata(manifest, desired)
     metadata = manifest["metadata"] | {
         name: found["metadata"][name] for name in ("name", "namespace") if name in found["metadata"]
     }
-    lists = member(decision, owner)
-    if recorded := text_at(found, "metadata", "annotations", f"{LISTS_PREFIX}{lists.recorded_as}"):
-        metadata["annotations"] = (metadata.get("annotations") or {}) | {lists.annotation: recorded}
+    merging_parent = list_member(decision, owner)
+    if recorded := text_at(found, "metadata", "annotations", f"{LISTS_PREFIX}{merging_parent.recorded_as}"):
+        metadata["annotations"] = (metadata.get("annotations") or {}) | {merging_parent.annotation: recorded}
 
     desired = replace(desired, manifest=manifest | {"metadata": metadata})
     uid = found["metadata"]["uid"]

@@ -29,7 +29,7 @@ ENDING = replace(PERMIT, manager=f"copyhold.dev/resourcepermit/{ME}")
 TITLED = replace(OWNER, title="GlobalTenantResource//baseline")
 IMMUTABLE = Rejected("immutable", frozenset({"spec"}), immutable=True)
 
-users = pytest.mark.parametrize(("owner", "user"), [(OWNER, ACCOUNT), (replace(OWNER, itself=True), CONTROLLER)])
+users = pytest.mark.parametrize(("owner", "user"), [(OWNER, ACCOUNT), (replace(OWNER, as_controller=True), CONTROLLER)])
 
 
 @pytest.fixture

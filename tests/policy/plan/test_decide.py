@@ -869,7 +869,7 @@ def test_cleanup_needs_only_the_inventory() -> None:
 @pytest.mark.parametrize(("found", "rebuilt"), [(MINE, False), (live(), True)])
 def test_only_a_lost_managed_fields_entry_is_rebuilt(found: Live, rebuilt: bool) -> None:
     decision = decide(item(want(body={"data": {"a": "2"}}), found, record()), OWNER)
-    assert (decision.verb, bool(decision.former)) == (Verb.APPLY, rebuilt)
+    assert (decision.verb, bool(decision.lost_entry_of)) == (Verb.APPLY, rebuilt)
 
 
 @pytest.mark.parametrize(

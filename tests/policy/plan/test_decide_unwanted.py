@@ -18,7 +18,9 @@ OF_INSTANCE = hold(manager_prefix=SHARED_MANAGER)
 @pytest.mark.parametrize("holds", [(OF_INSTANCE,), ()])
 def test_an_instance_removes_its_terminating_target_even_without_managed_fields(holds):
     target = item(None, live(*holds, terminating=True, finalizers=(INSTANCE.finalizer,)), record())
-    assert decide(target, INSTANCE) == Decision(target, Verb.REMOVE, Reason.TERMINATING, created=True, former="" if holds else ME)
+    assert decide(target, INSTANCE) == Decision(
+        target, Verb.REMOVE, Reason.TERMINATING, created=True, lost_entry_of="" if holds else ME
+    )
 
 
 def test_an_instance_keeps_a_target_that_has_lost_its_finalizer_and_its_managed_fields():
@@ -55,4 +57,4 @@ def test_a_predecessor_of_the_same_name_does_not_keep_a_restored_target(name, ve
     restored = observe(Scene().add_target(MAP, parent(name, uid=OTHER)))
     owner = replace(OWNER, title="GlobalTenantResource//baseline")
     decision = decide(item(None, restored, record(), managed_by=restored.holdings), owner)
-    assert (decision.verb, decision.former) == (verb, former)
+    assert (decision.verb, decision.lost_entry_of) == (verb, former)
