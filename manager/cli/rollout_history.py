@@ -7,7 +7,7 @@ import click
 from apis.kind import Parent
 from manager.cli.columns import aligned
 from manager.cli.common import say
-from policy.rollout.parts import HistoryEntry, stored_part
+from policy.rollout.sections import HistoryEntry, stored_section
 from policy.rollout.steering import stored_progress
 
 COLUMNS = ("CHANGE", "GENERATION", "STARTED", "RESULT", "UPDATED", "FAILED", "CAUSE")
@@ -17,7 +17,7 @@ def print_history(parent: Parent, output: str) -> None:
     """Print the oldest change first, as `text` or `json`. Raises Blocked if the parent has no rollouts."""
     entries = stored_progress(parent).history
     if output == "json":
-        click.echo(json.dumps({"history": list(map(stored_part, entries))}, indent=2))
+        click.echo(json.dumps({"history": list(map(stored_section, entries))}, indent=2))
     elif entries:
         click.echo("\n".join(aligned([COLUMNS, *map(_row, entries)])))
     else:

@@ -53,7 +53,7 @@ class Backlog:
     """The units that wait for a batch."""
 
     urgent: frozenset[str] = frozenset()
-    current: tuple[str, ...] = ()
+    current: tuple[str, ...] = ()  # the next batches are taken from these, in order
     later: frozenset[str] = frozenset()  # they follow when `current` is written
     growing: frozenset[str] = frozenset()  # they have new targets, and follow the check of the budget
 
@@ -80,7 +80,7 @@ class Agenda:
     ready: Batch | Planned | None = None  # the batch that is planned or written next
     running: frozenset[Batch] = frozenset()
     removals: Mapping[Key, Decision] = field(default_factory=dict)
-    urgent_plan_failed: bool = False  # that unit may render one of the removals
+    urgent_plan_failed: bool = False  # nothing is pruned then, because its unit may render one of the removals
     repeat: bool = False  # a full reconcile must follow
     stop: Stop | None = None
 
@@ -92,11 +92,12 @@ class Agenda:
     @property
     def accepts_triggers(self) -> bool:
         """Whether more units may become urgent. A chain of urgent batches would delay pruning and the status for ever."""
-        will_restart = self.stop is not None or self.urgent_plan_failed
-        return not will_restart and not self.has_urgent_batch
+        # After a stop or a failed urgent plan, all units are planned again, including those that were triggered.
+        is_ending = self.stop is not None or self.urgent_plan_failed
+        return not is_ending and not self.has_urgent_batch
 
     def is_free(self, unit: str) -> bool:
-        """Whether a unit may start an urgent batch. Otherwise an older decision could overwrite the newer one."""
+        """Whether no running batch has this unit. Otherwise an older decision could overwrite the newer one."""
         return unit != SHARED and not any(unit in (batch.units or ()) for batch in self.running if batch.is_one_of_several)
 
 

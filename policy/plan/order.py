@@ -11,7 +11,7 @@ from apis.reasons import Reason
 from apis.record import SHARED
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
 from policy.plan.ownership.selected_names import added_by_selection
-from policy.ssa.payload import Desired, digest_of, merge, stands
+from policy.ssa.payload import Desired, digest_of, has_value_at, merge
 
 # Kinds that others depend on are applied first. The order within a rank does not matter.
 RANKS: dict[tuple[str, str], int] = {
@@ -115,45 +115,45 @@ def distinct(targets: Iterable[Desired]) -> tuple[dict[Key, Desired], dict[Key, 
     return chosen, clashes
 
 
-def _merge_renderings(several: Sequence[Desired]) -> Desired:
+def _merge_renderings(renderings: Sequence[Desired]) -> Desired:
     """Merge all renderings of one target. The digest does not depend on their order, so reordering sources changes nothing."""
-    several = _without_detours(several)
-    both = several[0]
-    for other in several[1:]:
-        manifest, clash = _merge_manifests(both, other)
+    renderings = _without_indirect_copies(renderings)
+    merged = renderings[0]
+    for other in renderings[1:]:
+        manifest, clash = _merge_manifests(merged, other)
         if clash:
-            raise Invalid(Reason.DUPLICATE_TARGET, _duplicate_message(both, other, clash))
+            raise Invalid(Reason.DUPLICATE_TARGET, _duplicate_message(merged, other, clash))
         write_options = replace(
-            both.write_options,
-            secret=both.write_options.secret or other.write_options.secret,
-            ignore=_ignored_by_all(both, other),
-            varies=both.write_options.varies or other.write_options.varies,
+            merged.write_options,
+            secret=merged.write_options.secret or other.write_options.secret,
+            ignore=_ignored_by_all(merged, other),
+            varies=merged.write_options.varies or other.write_options.varies,
         )
-        both = replace(
-            both,
+        merged = replace(
+            merged,
             manifest=manifest,
-            sources=tuple(dict.fromkeys(both.sources + other.sources)),
-            groups=tuple(dict.fromkeys(both.groups + other.groups)),
-            nulls=tuple(dict.fromkeys(both.nulls + other.nulls)),
+            sources=tuple(dict.fromkeys(merged.sources + other.sources)),
+            groups=tuple(dict.fromkeys(merged.groups + other.groups)),
+            nulls=tuple(dict.fromkeys(merged.nulls + other.nulls)),
             write_options=write_options,
-            selected=both.selected or other.selected,
-            lineage=both.lineage.joined(other.lineage),
+            selected=merged.selected or other.selected,
+            lineage=merged.lineage.joined(other.lineage),
         )
-    if len({rendering.unit for rendering in several}) > 1:
-        tenant = both.tenant if len({rendering.tenant for rendering in several}) == 1 else ""
-        both = replace(both, unit=SHARED, tenant=tenant)
-    digests = sorted({rendering.digest for rendering in several})
-    return both if len(digests) == 1 else replace(both, digest=digest_of(digests))
+    if len({rendering.unit for rendering in renderings}) > 1:
+        tenant = merged.tenant if len({rendering.tenant for rendering in renderings}) == 1 else ""
+        merged = replace(merged, unit=SHARED, tenant=tenant)
+    digests = sorted({rendering.digest for rendering in renderings})
+    return merged if len(digests) == 1 else replace(merged, digest=digest_of(digests))
 
 
-def _without_detours(several: Sequence[Desired]) -> Sequence[Desired]:
+def _without_indirect_copies(renderings: Sequence[Desired]) -> Sequence[Desired]:
     """Drop the copies of copies whose original is copied there directly, under the same policy."""
-    copies = [rendering for rendering in several if rendering.lineage.is_copy]
+    copies = [rendering for rendering in renderings if rendering.lineage.is_copy]
 
     def is_detour(one: Desired) -> bool:
         return any(one.policy == other.policy and one.lineage.is_detour_of(other.lineage) for other in copies)
 
-    return [rendering for rendering in several if not is_detour(rendering)] or several
+    return [rendering for rendering in renderings if not is_detour(rendering)] or renderings
 
 
 def _ignored_by_all(first: Desired, second: Desired) -> tuple[str, ...]:
@@ -162,6 +162,7 @@ def _ignored_by_all(first: Desired, second: Desired) -> tuple[str, ...]:
 
 
 def _merge_manifests(first: Desired, second: Desired) -> tuple[Manifest, str]:
+    """The merged manifest, and what differs between the two renderings. That is "" if they can be merged."""
     if first.ref != second.ref:
         return first.manifest, "apiVersion"
     if first.policy != second.policy:
@@ -170,10 +171,10 @@ def _merge_manifests(first: Desired, second: Desired) -> tuple[Manifest, str]:
         return first.manifest, "their write options"
     if first.digest == second.digest:
         return first.manifest, ""
-    both, clash = merge(first.manifest, second.manifest)
+    merged, clash = merge(first.manifest, second.manifest)
     clash = clash or added_by_selection(first, second)
-    removed = next((path for path in (*first.nulls, *second.nulls) if stands(both, path)), None)
-    return both, clash or (".".join(removed) if removed else "")
+    null_with_value = next((path for path in (*first.nulls, *second.nulls) if has_value_at(merged, path)), None)
+    return merged, clash or (".".join(null_with_value) if null_with_value else "")
 
 
 def _duplicate_message(first: Desired, second: Desired, clash: str) -> str:

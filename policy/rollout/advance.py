@@ -12,8 +12,8 @@ from enum import IntEnum
 from apis.intent import Rollout
 from apis.record import SHARED
 from apis.values import value_class
-from policy.rollout.parts import Backlog, Position, Summary, UnitHealth
 from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
+from policy.rollout.sections import Backlog, Position, Summary, UnitHealth
 from policy.rollout.waves import Fleet, Units
 
 SETTLE = 15.0
@@ -108,7 +108,7 @@ def _judge_units(progress: Progress, spec: Rollout, unready: Mapping[str, Unread
     forbidden = frozenset(unit for unit, why in judged.items() if why is Unready.FORBIDDEN)
 
     awaited = {unit: progress.health.unhealthy.get(unit, now) for unit, why in judged.items() if why is Unready.NOT_YET}
-    health = replace(progress.health.timing(progress.changed - forbidden), unhealthy=awaited)
+    health = replace(progress.health.with_timers_of(progress.changed - forbidden), unhealthy=awaited)
     unstable = _unstable(health, progress.position.current, spec, now)
     recovered = {unit: health.recovered.get(unit, now) for unit in unstable.keys() - judged.keys()}
     health = replace(health, unstable=unstable, recovered=recovered)
@@ -296,7 +296,7 @@ def next_wave(progress: Progress, fleet: Fleet) -> Progress:
         earlier=(progress.position.earlier | progress.position.current) - units,
     )
     backlog = replace(progress.backlog.having(progress.pending - units), unstarted=False)
-    health = progress.health.timing(progress.changed - units)
+    health = progress.health.with_timers_of(progress.changed - units)
     health = replace(health, recovering=health.recovering & (progress.pending | units))
     return replace(progress, waiting_for="", position=position, backlog=backlog, health=health)
 
@@ -304,7 +304,7 @@ def next_wave(progress: Progress, fleet: Fleet) -> Progress:
 def _complete(progress: Progress) -> Progress:
     return Progress(
         position=Position(wave=progress.position.wave),
-        health=replace(progress.health.timing(()), recovering=frozenset()),
+        health=replace(progress.health.with_timers_of(()), recovering=frozenset()),
         digests=replace(progress.digests, changing=frozenset(), unchanged=progress.digests.groups, unit_baselines=frozenset()),
         handled=replace(progress.handled, promoted_stages=frozenset()),
         history=progress.history,

@@ -7,8 +7,8 @@ from datetime import datetime
 from policy.kube.conditions import cut
 from policy.kube.timestamps import format_time
 from policy.plan.messages.failures import some
-from policy.rollout.parts import HistoryEntry
 from policy.rollout.progress import Phase, Progress
+from policy.rollout.sections import HistoryEntry
 from policy.ssa.payload import digest_of
 
 MAX_ENTRIES = 5

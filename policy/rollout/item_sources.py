@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable
 
 from policy.rollout.items import MAX_DIGESTS, tag
-from policy.rollout.parts import Items
+from policy.rollout.sections import Items
 
 
 class ItemSources:

@@ -64,7 +64,7 @@ def user_step(progress: Progress, parent: Parent) -> list[str]:
 
 def halt_remedy(progress: Progress) -> str:
     """The other changes that wait, and how to end the halt."""
-    notes, remedy = halt_parts(progress, f"continue with the annotation {RESUME_ROLLOUT}={progress.token}")
+    notes, remedy = halt_parts(progress, f"continue with the annotation {RESUME_ROLLOUT}={progress.resume_token}")
     return "; ".join([*notes, remedy])
 
 

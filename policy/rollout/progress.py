@@ -7,7 +7,7 @@ from enum import StrEnum
 from apis.meta import PAUSE_ROLLOUT, PROMOTE_ROLLOUT, RESUME_ROLLOUT, Manifest
 from apis.values import value_class
 from policy.rollout.halt import Halt
-from policy.rollout.parts import (
+from policy.rollout.sections import (
     Backlog,
     Digests,
     HandledRequests,
@@ -16,8 +16,8 @@ from policy.rollout.parts import (
     Position,
     Summary,
     UnitHealth,
-    read_part,
-    stored_part,
+    read_section,
+    stored_section,
 )
 from policy.rollout.waves import Units
 from policy.ssa.payload import digest_of
@@ -69,9 +69,9 @@ class Requests:
 
 @value_class
 class Progress:
-    """`status.rollout`, which stores the fields of all parts side by side.
+    """`status.rollout`, which stores the fields of all sections (`sections.py`) in one flat map.
 
-    A unit of `earlier`, `current` or `failures` is also `pending` if a newer change waits for it.
+    A unit of `position.earlier`, `position.current` or `failures` is also `pending` if a newer change waits for it.
     """
 
     phase: Phase = Phase.COMPLETE
@@ -94,14 +94,14 @@ class Progress:
             phase=Phase(stored.get("phase", Phase.COMPLETE)),
             waiting_for=stored.get("waitingFor") or "",
             halt=Halt.of(stored["halt"]) if "halt" in stored else None,
-            position=read_part(Position, stored),
-            backlog=read_part(Backlog, stored),
-            health=read_part(UnitHealth, stored),
-            digests=read_part(Digests, stored),
-            items=read_part(Items, stored),
-            handled=read_part(HandledRequests, stored),
-            summary=read_part(Summary, stored),
-            history=tuple(read_part(HistoryEntry, entry) for entry in stored.get("history") or ()),
+            position=read_section(Position, stored),
+            backlog=read_section(Backlog, stored),
+            health=read_section(UnitHealth, stored),
+            digests=read_section(Digests, stored),
+            items=read_section(Items, stored),
+            handled=read_section(HandledRequests, stored),
+            summary=read_section(Summary, stored),
+            history=tuple(read_section(HistoryEntry, entry) for entry in stored.get("history") or ()),
         )
 
     def stored(self) -> Manifest:
@@ -114,10 +114,10 @@ class Progress:
             "halt": self.halt and self.halt.stored(),
             "promotion": self.promotion,
             "fullPromotion": self.full_promotion,
-            "history": [_without_empty(stored_part(entry)) for entry in self.history],
+            "history": [_without_empty(stored_section(entry)) for entry in self.history],
         }
-        for part in (self.position, self.backlog, self.health, self.digests, self.items, self.handled, self.summary):
-            values |= stored_part(part)
+        for section in (self.position, self.backlog, self.health, self.digests, self.items, self.handled, self.summary):
+            values |= stored_section(section)
         return _without_empty(values)
 
     @property
@@ -166,13 +166,16 @@ class Progress:
         return self.phase is Phase.HALTED and (self.halt.lasting if self.halt else bool(self.pending))
 
     @property
-    def token(self) -> str:
+    def resume_token(self) -> str:
         """A value for the resume annotation that has not been used yet."""
         return digest_of([self.digests.rendered, self.position.wave, self.handled.resumed])[:8]
 
     @property
     def promotion(self) -> str:
-        """The value of the promote annotation that ends this wait, if any. The one for an interval starts no manual stage."""
+        """The value of the promote annotation that ends this wait, if any.
+
+        Each kind of wait has its own value, so a value that was meant to end an interval cannot start a manual stage.
+        """
         steps: dict[str, object] = {WaitingFor.INTERVAL: self.position.wave, WaitingFor.PROMOTION: "stage"}
         return self._promotion_token(steps[self.waiting_for]) if self.waiting_for in steps else ""
 

@@ -5,8 +5,8 @@ from dataclasses import replace
 from apis.values import value_class
 from policy.rollout.advance import counted, may_start, next_wave, within
 from policy.rollout.halt import Rendered
-from policy.rollout.parts import Position
 from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
+from policy.rollout.sections import Position
 from policy.rollout.waves import Fleet, Units
 from policy.upgrade.rollouts import is_fixed_without_halt
 
@@ -134,7 +134,7 @@ def _restart(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, 
     failures = frozenset() if progress.phase is Phase.COMPLETE else (progress.failures & fleet.units) - forgiven
     earlier = frozenset() if fixed else (progress.position.earlier | progress.applied) - forgiven
     health = replace(
-        progress.health.timing(earlier),
+        progress.health.with_timers_of(earlier),
         failures=failures,
         accepted=progress.health.accepted & failures,
         forbidden=progress.health.forbidden & failures,

@@ -119,7 +119,7 @@ def resume(parent: Parent, *, change: str | None = None) -> Action:
         rest = obstacle(parent) or (halt if progress.phase is Phase.HALTED else "")
         return Action(f"ended the pause, but {rest}" if rest else f"ended the pause: {waiting}", {PAUSE_ROLLOUT: None})
     if _active_progress(parent).phase is Phase.HALTED:
-        return Action(f"resumed in spite of {_failed_units(parent)}: {waiting}", {RESUME_ROLLOUT: progress.token})
+        return Action(f"resumed in spite of {_failed_units(parent)}: {waiting}", {RESUME_ROLLOUT: progress.resume_token})
     return Action("; ".join(filter(None, ("the rollout is neither paused nor halted", _promotion_hint(parent)))))
 
 

@@ -109,11 +109,11 @@ class Desired:
     write_options: WriteOptions = PLAIN  # any differences from a plain server-side apply
     nulls: tuple[tuple[str, ...], ...] = ()  # the paths of nulls that remove live fields
     own_unit: bool = False  # the target is the Namespace that it was rendered for
-    states_orphan: bool = False  # it has `deletion: Orphan` in an annotation, because nothing guards its parent's inventory
+    states_orphan: bool = False  # an annotation states `deletion: Orphan`, because users can edit the inventory of a library
     peers: tuple[tuple[str, tuple[str, ...]], ...] = ()  # other parents' field managers, and where their manifests differ
     as_source: SourceUse | None = None  # set if the parent also reads the object
     groups: tuple[GroupRef, ...] = (NO_GROUP,)  # those that render it, in the order of `sources`
-    states_keep: bool = False  # its orphan annotation has the value KEEP
+    states_keep: bool = False  # the orphan annotation has the value `KEEP`
     states_local: bool = False  # an annotation tells admission that its permit has a local template
     lineage: Lineage = NO_LINEAGE  # not part of `digest`, so that it starts no rollout
     item: str = ""  # `Record.item`
@@ -146,7 +146,7 @@ class Desired:
 
     @property
     def is_in_cycle(self) -> bool:
-        """Whether its sources have fields that were merged from its group's output, while that group does not read it."""
+        """Whether its sources contain fields that were merged from its group's output, which that group does not read itself."""
         reader = self.as_source.place if self.as_source else ""
         if any(reader.startswith(f"{group.path}.") for group in self.groups):
             return False
@@ -223,7 +223,7 @@ def _nulls(value: Any, path: tuple[str, ...] = ()) -> Iterator[tuple[str, ...]]:
             yield from [(*path, str(key))] if inner is None else _nulls(inner, (*path, str(key)))
 
 
-def stands(value: Any, path: Iterable[str]) -> bool:
+def has_value_at(value: Any, path: Iterable[str]) -> bool:
     """Whether a value exists at this path."""
     for key in path:
         if not isinstance(value, dict) or key not in value:
@@ -240,10 +240,10 @@ def normalise(manifest: Manifest, nullable: Collection[tuple[str | int, ...]] = 
     """
     clean: Manifest = without_nulls(manifest)
     for *steps, last in nullable:
-        holder: Any = clean
+        container: Any = clean
         for step in steps:
-            holder = holder[step]
-        holder[last] = None
+            container = container[step]
+        container[last] = None
     clean.pop("status", None)
     metadata = {key: value for key, value in (clean.get("metadata") or {}).items() if key not in SERVER_SET}
     for field in ("labels", "annotations"):
@@ -256,7 +256,7 @@ def normalise(manifest: Manifest, nullable: Collection[tuple[str | int, ...]] = 
     return clean
 
 
-def itself(ref: Ref) -> str:
+def target_annotation(ref: Ref) -> str:
     """The value of the `target` annotation, which names the object itself: `ConfigMap./x`, `Deployment.apps/web`."""
     return f"{ref.kind}.{ref.group}/{ref.name}"
 
@@ -286,7 +286,7 @@ def marks(
         annotations[f"{ACTIVE_UNTIL_PREFIX}{parent}"] = desired.until
     if desired.policy.protect:
         labels[PROTECTED] = "true"
-        annotations[f"{TARGET_PREFIX}{parent}"] = itself(desired.ref)
+        annotations[f"{TARGET_PREFIX}{parent}"] = target_annotation(desired.ref)
     return labels, annotations
 
 
@@ -307,10 +307,10 @@ def payload(
     }
     if created and title.startswith(PERMIT_TITLE) and _is_disposable(desired):
         marked["labels"].setdefault(EXCLUDE_LABEL, "true")
-    controller = desired.write_options.owner
-    if created and controller is not None and not desired.write_options.stays and not belongs_to_cluster(desired.key):
-        others = (owner for owner in metadata.get("ownerReferences") or () if owner.get("uid") != controller["uid"])
-        marked["ownerReferences"] = [*others, controller]
+    owner_reference = desired.write_options.owner
+    if created and owner_reference is not None and not desired.write_options.stays and not belongs_to_cluster(desired.key):
+        others = (owner for owner in metadata.get("ownerReferences") or () if owner.get("uid") != owner_reference["uid"])
+        marked["ownerReferences"] = [*others, owner_reference]
     if uid:
         marked["uid"] = uid
     if version:

@@ -28,7 +28,7 @@ from policy.rollout.items import (
     with_edited,
     with_outdated,
 )
-from policy.rollout.parts import Items
+from policy.rollout.sections import Items
 from policy.rollout.targets import is_broken, is_refused, is_withdrawn_by_item, lacks_manifest
 from policy.ssa.payload import digest_of
 from policy.tenancy import served_labels

@@ -58,7 +58,7 @@ def test_frequent_scale_ups_in_an_earlier_wave_are_no_failure():
 def test_a_crash_loop_that_may_fail_delays_no_further_wave(tolerated):
     of = fleet(max_failures=int(tolerated))
     failed = step(crashing(step(FIRST_WAVE, 0, awaited="z"), [300]), 630, awaited="z", of=of)
-    options = {"of": of, "resume": "" if tolerated else failed.token}
+    options = {"of": of, "resume": "" if tolerated else failed.resume_token}
     looping = crashing(step(failed, 631, awaited="z", **options), range(640, 1000, 20), **options)
     assert looping.phase is Phase.COMPLETE
 

@@ -5,7 +5,7 @@ import pytest
 from apis.meta import Key
 from policy.rollout.item_sources import ItemSources
 from policy.rollout.items import MAX_DIGESTS, ignorable, ignore_list, is_on_ignore_list, with_edited
-from policy.rollout.parts import Items
+from policy.rollout.sections import Items
 
 
 def surveyed(before, contents, units="xy", *, complete=True):

@@ -148,11 +148,11 @@ def test_failures_add_up_over_the_waves():
 def test_a_halt_outlasts_a_recovery_until_it_is_resumed():
     stopped = step(step(step(second_wave(), 31, failed="a", resume="old"), 8000), 9000, resume="old")
     assert (stopped.phase, next_check(stopped, CANARY, Evidence(), START)) == (Phase.HALTED, None)
-    resumed = step(stopped, 9001, failed="a", resume=stopped.token)
+    resumed = step(stopped, 9001, failed="a", resume=stopped.resume_token)
     assert (resumed.phase, resumed.health.accepted) == (Phase.PROGRESSING, {"a"})
-    again = step(step(resumed, 9002, failed="ab", resume=stopped.token), 9003, failed="ab", resume=stopped.token)
+    again = step(step(resumed, 9002, failed="ab", resume=stopped.resume_token), 9003, failed="ab", resume=stopped.resume_token)
     assert again.phase is Phase.HALTED
-    assert again.token != stopped.token
+    assert again.resume_token != stopped.resume_token
     assert Requests.of({RESUME_ROLLOUT: "x" * 99}) != Requests.of({RESUME_ROLLOUT: "x" * 98})
 
 

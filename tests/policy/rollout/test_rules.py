@@ -29,7 +29,7 @@ def happen(world, event, random):
         "owner": {"owner": f"user{len(world.waves)}"},
         "member": {"units": world.units ^ {random.choice((unit, *LABELS))} or {unit}},
         "nudge": {"spec": world.spec},
-        "resume": {"resume": progress.token},
+        "resume": {"resume": progress.resume_token},
         "promote": {"promote": progress.promotion},
         "stale": {
             "promote": next(
@@ -125,7 +125,7 @@ def every_namespace_gets_its_turn(world, met):
     for _ in range(10 * len(LABELS)):
         progress = world.progress
         promote = progress.promotion if progress.waiting_for == "Promotion" else ""
-        world.set(down=(), paused=False, resume=progress.token, promote=promote).set(20, secret=world.secret + 1)
+        world.set(down=(), paused=False, resume=progress.resume_token, promote=promote).set(20, secret=world.secret + 1)
         met["a version is deferred"] += world.progress.backlog.superseded
         if min(world.versions("pull").values()) >= version:
             break

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from apis.meta import GROUP, Manifest
-from policy.ssa.payload import SERVER_SET, digest_of, identity_only, is_mark, itself, marks, merge, normalise, payload
+from policy.ssa.payload import SERVER_SET, digest_of, identity_only, is_mark, marks, merge, normalise, payload, target_annotation
 from tests.support.build import ME, ref, want
 
 ACCOUNT = "platform/distributor"
@@ -204,7 +204,7 @@ def test_every_written_ownership_key_is_stripped_from_templates(key: str) -> Non
     ("kind", "api", "word"), [("ConfigMap", "v1", "ConfigMap./settings"), ("Deployment", "apps/v1", "Deployment.apps/settings")]
 )
 def test_target_annotation_identifies_the_object_by_kind_group_and_name(kind: str, api: str, word: str) -> None:
-    assert itself(ref(kind=kind, api=api)) == word
+    assert target_annotation(ref(kind=kind, api=api)) == word
 
 
 def test_payload_is_the_manifest_with_the_ownership_metadata() -> None:

@@ -1,4 +1,4 @@
-"""The parts of a rollout's `Progress`. `apis.copyhold.rollout.RolloutStatus` describes each field under its stored name."""
+"""The sections of a rollout's `Progress`. `apis.copyhold.rollout.RolloutStatus` describes each field under its stored name."""
 
 from collections.abc import Container, Mapping
 from dataclasses import field, fields, replace
@@ -57,7 +57,7 @@ class UnitHealth:
     unstable: Mapping[str, datetime] = field(default_factory=dict)
     recovered: Mapping[str, datetime] = field(default_factory=dict)
 
-    def timing(self, units: Container[str]) -> "UnitHealth":
+    def with_timers_of(self, units: Container[str]) -> "UnitHealth":
         """The health in which only these units keep their timers."""
         timers = self.unhealthy, self.unstable, self.recovered
         unhealthy, unstable, recovered = ({unit: at for unit, at in timer.items() if unit in units} for timer in timers)
@@ -107,7 +107,7 @@ class HandledRequests:
 
 @value_class
 class Summary:
-    """The counts and the next stage, which are derived from the other parts."""
+    """The counts and the next stage, which are derived from the other sections."""
 
     updated: int = 0
     total: int = 0
@@ -138,23 +138,24 @@ _STORED_AS = {"unchanged": "settled", "unit_baselines": "rosters", "ignore_list"
 _TIMERS = ("unhealthy", "unstable", "recovered")
 
 
-def read_part(part: type[T], stored: Manifest) -> T:
-    """Read one part from `status.rollout`."""
-    values = {name: _parse(name, stored[key]) for name, key in _KEYS[part].items() if stored.get(key)}
-    return part(**values)
+def read_section(section: type[T], stored: Manifest) -> T:
+    """Read one section from `status.rollout`."""
+    values = {name: _parse(name, stored[key]) for name, key in _KEYS[section].items() if stored.get(key)}
+    return section(**values)
 
 
-def stored_part(part: object) -> Manifest:
-    """The fields of one part for `status.rollout`, including the empty ones."""
-    return {key: _format(name, getattr(part, name)) for name, key in _KEYS[type(part)].items()}
+def stored_section(section: object) -> Manifest:
+    """The fields of one section for `status.rollout`, including the empty ones."""
+    return {key: _format(name, getattr(section, name)) for name, key in _KEYS[type(section)].items()}
 
 
-def _status_keys(part: type) -> dict[str, str]:
-    return {member.name: _STORED_AS.get(member.name) or to_camel(member.name) for member in fields(part)}
+def _status_keys(section: type) -> dict[str, str]:
+    return {member.name: _STORED_AS.get(member.name) or to_camel(member.name) for member in fields(section)}
 
 
 _KEYS: dict[type, dict[str, str]] = {
-    part: _status_keys(part) for part in (Position, Backlog, UnitHealth, Digests, Items, HandledRequests, Summary, HistoryEntry)
+    section: _status_keys(section)
+    for section in (Position, Backlog, UnitHealth, Digests, Items, HandledRequests, Summary, HistoryEntry)
 }
 
 
