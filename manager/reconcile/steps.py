@@ -142,7 +142,7 @@ class Steps:
             return None
         request = PlanRequest(self.ctx.clock.now(), units, stale or frozenset(), only=stale)
         proposal = await plan_units(self._plan_ctx, state.parent, self.intent, state.records, request, self.waves.reads)
-        return proposal if await self.waves.admits(proposal) else None
+        return proposal if await self.waves.pin_inputs(proposal) else None
 
     def _accept(self, proposal: Proposal, units: Units) -> None:
         # Only a parent that has hints is triggered by every namespace, so its first hints may have missed a change.

@@ -87,13 +87,16 @@ def with_outdated(ignored: frozenset[str], records: Iterable[Record], present: I
     return _extended(ignored, {part for part in outdated if outdated[part]})
 
 
-def parts_testing_change(records: Iterable[Record], present: ItemDigests, *, is_running: bool) -> set[str]:
-    """The parts that test a change: those that had a target before it, or all parts of a group that has none of those."""
+def parts_that_count(records: Iterable[Record], present: ItemDigests, *, is_running: bool) -> set[str]:
+    """The parts whose failure can be blamed on a change: those that had a target before it.
+
+    If a group has no such part, all its parts count.
+    """
     index = PartIndex(part for part, _ in present)
     existed = (record for record in records if (record.baseline if is_running else record.uid))
     older = {part for record in existed for part in index.listed(record)}
-    tested = {group for part, group in present if part in older}
-    return {part for part, group in present if part in older or group not in tested}
+    groups_with_older = {group for part, group in present if part in older}
+    return {part for part, group in present if part in older or group not in groups_with_older}
 
 
 def _extended(ignored: frozenset[str], parts: Iterable[str]) -> frozenset[str]:

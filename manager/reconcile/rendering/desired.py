@@ -221,10 +221,10 @@ def _report_findings(inputs: Inputs, subject: Subject, documents: list[Document]
     unit, group, ref, item = subject
     if group.template:
         rendered = any(document.source.startswith("template") for document in documents)
-        inputs.found(unit, template_finding(f"{ref.path}.template", rendered=rendered), item)
+        inputs.add_finding(unit, template_finding(f"{ref.path}.template", rendered=rendered), item)
     if isinstance(documents, Documents):
         for field_path, warning in documents.warnings:
-            inputs.found(unit, warning_finding(field_path, warning, unit, item), item)
+            inputs.add_finding(unit, warning_finding(field_path, warning, unit, item), item)
 
 
 def _mark_sources(result: Rendering, inputs: Inputs, intent: Intent) -> None:

@@ -39,6 +39,9 @@ MEMBER_BYTES = 8
 They share their sources, but their number is a product of units, items and sources.
 """
 
+_NO_SELECTION = ""
+"""`ItemDigest.selection` if it is unknown whether the team or the parent has deselected an item."""
+
 _SELECT_FEWER = "select fewer objects with selector or where, or divide the namespaces among several TenantResources"
 
 
@@ -70,7 +73,7 @@ class Jobs:
 
     def __init__(self, inputs: Inputs) -> None:
         self._inputs = inputs
-        self._shared = _Shared(visible(inputs.parent.object))
+        self._shared = _SharedVariables(visible(inputs.parent.object))
         self._selections: dict[str, str] = {}  # by the field path of `forEach`
         self._verdicts: dict[tuple[object, ...], tuple[object, asyncio.Future[_Evaluated]]] = {}
         self._evaluating = asyncio.Semaphore(EVALUATIONS)
@@ -97,15 +100,15 @@ class Jobs:
             return [query]
         return [replace(query, namespace=name) for name in self._inputs.tenancy.members(unit.tenant)]
 
-    async def _for_each(self, subject: Subject, written: Query, variables: Manifest) -> list[Prepared]:
+    async def _for_each(self, subject: Subject, query_template: Query, variables: Manifest) -> list[Prepared]:
         inputs = self._inputs
-        kind = split_api_version(written.api_version)[0], written.kind
+        kind = split_api_version(query_template.api_version)[0], query_template.kind
         keys = {key for key in inputs.only_items.get(subject.unit.key, ()) if key[:2] == kind}
         if subject.unit.key in inputs.only_items and not keys:
             return []
 
         place = f"{subject.ref.path}.forEach"
-        query = await self._rendered(subject, written, variables, place)
+        query = await self._rendered(subject, query_template, variables, place)
         reads_single = keys and not query.name
         found = await (
             inputs.single_items(subject, query, place, keys)
@@ -123,8 +126,10 @@ class Jobs:
             key = Ref.of(manifest).key
             own = subject._replace(item=str(key))
             if subject.owns_items_in(key.namespace):
-                is_target = key in (inputs.records or ())  # the rollout itself can then delete or relabel it
-                digest = item_digest(query, manifest, "" if is_target else self._selections[place])
+                # With a selection in its digest, an item that is gone counts as removed by its team. That is not certain for an
+                # item that is also a target of this parent, because a rollout can delete or relabel it.
+                is_target = key in (inputs.records or ())
+                digest = item_digest(query, manifest, _NO_SELECTION if is_target else self._selections[place])
                 inputs.item_digests[part(own.unit.key, own.item), own.ref.path] = digest
             if isinstance(verdict, Problem):
                 return _failure(own, verdict)
@@ -161,7 +166,7 @@ class Jobs:
         return _Context(lists, reduce(Lineage.joined, (each.lineage for each in found)))
 
     async def _list(self, subject: Subject, position: int, variables: Manifest) -> _Context:
-        """One list of the context. If `where` fails for an object, the rest of the list could prune too much."""
+        """One list of the context. Raises if `where` fails for an object, because an incomplete list could prune targets."""
         place = f"{subject.ref.path}.context.resources[{position}]"
         query = await self._rendered(subject, subject.group.context[position], variables, place)
         found = await self._inputs.query(subject, query, place, Purpose.CONTEXT)
@@ -174,7 +179,7 @@ class Jobs:
         selected = []
         for manifest, verdict in zip(objects, verdicts, strict=True):
             if isinstance(verdict, Problem):
-                raise _naming(manifest, verdict)
+                raise _with_object_name(manifest, verdict)
             if verdict:
                 selected.append(manifest)
         reserve(MEMBER_BYTES * len(selected), place, _SELECT_FEWER)
@@ -191,23 +196,27 @@ class Jobs:
 
         copies = []
         undecided = []
-        has_other = False
+        has_other_source = False  # whether any source is not the target itself
         for (source, lineage), verdict in zip(found.copies, verdicts, strict=True):
-            is_itself = query.copy_name in ("", query.name) and source["metadata"].get("namespace") == namespace
-            if is_itself or verdict is False:
+            is_own_target = query.copy_name in ("", query.name) and source["metadata"].get("namespace") == namespace
+            if is_own_target or verdict is False:
                 continue
-            has_other = True
-            if query.selects_all and is_helm_release(source) and not self._keeps_release(subject, source, query, place):
+            has_other_source = True
+            if (
+                query.selects_all
+                and is_helm_release(source)
+                and not self._still_copies_helm_release(subject, source, query, place)
+            ):
                 continue
             if isinstance(verdict, Problem):
-                undecided.append((_copy_key(source, query, namespace), _naming(source, verdict)))
+                undecided.append((_copy_key(source, query, namespace), _with_object_name(source, verdict)))
             elif is_ancestor(source, lineage, namespace, query.copy_name):
                 self._report(subject, cycle_finding(place, Ref.of(source).key))
             else:
                 copies.append(Copy(source, position, query.copy_name, lineage))
 
         if any(verdicts):
-            self._report(subject, copy_finding(place, namespace, copies=has_other))
+            self._report(subject, copy_finding(place, namespace, copies=has_other_source))
         else:
             self._report_where(subject, query, verdicts, place)
         self._check_keys(subject, query, copies, place)
@@ -219,8 +228,11 @@ class Jobs:
         if query.rename_keys:
             self._report(subject, renames_finding(f"{place}.renameKeys", query, (copy.manifest for copy in copies)))
 
-    def _keeps_release(self, subject: Subject, source: Manifest, query: Query, place: str) -> bool:
-        """Releases before 0.4.0 copied Helm's release records, and an upgrade deletes nothing."""
+    def _still_copies_helm_release(self, subject: Subject, source: Manifest, query: Query, place: str) -> bool:
+        """Whether a release record of Helm has a copy already, and report that in a hint.
+
+        Copyhold copied these records before 0.4.0. Such a copy stays, because an upgrade deletes nothing.
+        """
         is_recorded = _copy_key(source, query, subject.unit.namespace) in (self._inputs.records or ())
         self._report(subject, helm_finding(place, copied=is_recorded))
         return is_recorded
@@ -234,7 +246,7 @@ class Jobs:
         return answer
 
     async def _where(self, query: Query, found: Screened, variables: Manifest, place: str) -> Verdicts:
-        """Units share the verdicts on a source, unless the expression reads their own variables."""
+        """The result of `where` for each object. Units share it, unless the expression reads their own variables."""
         if not query.where or not found.items:
             return [True] * len(found.items)
         names = identifiers(query.where)
@@ -252,7 +264,9 @@ class Jobs:
     async def _evaluate(self, text: str, objects: list[Manifest], variables: Manifest, place: str) -> _Evaluated:
         async with self._evaluating:
             verdicts = await self._inputs.renderer.where(text, [variables | {"item": manifest} for manifest in objects])
-        problems = {at: _at_where(place, verdict) for at, verdict in enumerate(verdicts) if isinstance(verdict, Problem)}
+        problems = {
+            at: _with_path_of_where(place, verdict) for at, verdict in enumerate(verdicts) if isinstance(verdict, Problem)
+        }
         return _Evaluated(bytes(verdict is True for verdict in verdicts), problems)
 
     def _report_where(self, subject: Subject, query: Query, verdicts: Verdicts, place: str) -> None:
@@ -260,18 +274,18 @@ class Jobs:
             self._report(subject, where_finding(place, query, found=any(verdicts)))
 
     def _report(self, subject: Subject, finding: Finding) -> None:
-        self._inputs.found(subject.unit, finding, subject.item)
+        self._inputs.add_finding(subject.unit, finding, subject.item)
 
 
 def _failure(subject: Subject, problem: Problem) -> Prepared:
     return Origin(subject), problem.reworded(str(problem))  # its traceback refers to the objects that were read
 
 
-def _at_where(place: str, problem: Problem) -> Problem:
+def _with_path_of_where(place: str, problem: Problem) -> Problem:
     return problem.reworded(f"{place}.where{', ' if problem.message.startswith('line ') else ': '}{problem}")
 
 
-def _naming(manifest: Manifest, problem: Problem) -> Problem:
+def _with_object_name(manifest: Manifest, problem: Problem) -> Problem:
     return problem.reworded(f"{Ref.of(manifest).key}: {problem}")
 
 
@@ -281,7 +295,7 @@ def _copy_key(source: Manifest, query: Query, namespace: str) -> Key:
 
 
 @dataclass(slots=True)
-class _Shared:
+class _SharedVariables:
     """The template variables that many units share, built once."""
 
     parent: Manifest

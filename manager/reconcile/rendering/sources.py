@@ -155,7 +155,7 @@ class Inputs:
         self._note_use(source, SourceUse(place, is_shared, "" if copied else screened.query), screened)
         has_own_output = bool(items) and not (copied or query.name)
         if not screened.items and not screened.looped and not has_own_output:
-            self.found(unit, query_finding(place, query, namespace, found=False, copied=copied), subject.item)
+            self.add_finding(unit, query_finding(place, query, namespace, found=False, copied=copied), subject.item)
         return screened
 
     async def single_items(self, subject: Subject, query: Query, place: str, keys: Iterable[Key]) -> Screened:
@@ -170,7 +170,7 @@ class Inputs:
         self.bases.note(subject, Purpose.ITEMS, whole.namespace, screened.items)
         self._note_use(whole, SourceUse(place, bool(query.namespace)), screened)
         for key in screened.looped:
-            self.found(subject.unit, cycle_finding(place, key), str(key))
+            self.add_finding(subject.unit, cycle_finding(place, key), str(key))
         return screened
 
     async def _source(self, unit: Unit, query: Query, place: str, purpose: Purpose) -> Source:
@@ -204,7 +204,7 @@ class Inputs:
         """Raise Blocked for a required source."""
         if query.name and not query.optional:
             raise Blocked(Reason.SOURCE_MISSING, f"{finding.place}: {finding.gap}")
-        self.found(subject.unit, finding, subject.item)
+        self.add_finding(subject.unit, finding, subject.item)
 
     def _namespace(self, unit: Unit, query: Query, default: str, place: str) -> str:
         """The namespace in which a query reads a namespaced kind. Raises a Problem if the parent may not read there."""
@@ -235,7 +235,7 @@ class Inputs:
                 found[key] = SourceUse(f"spec.resources[{index}].{place}", shared=bool(query.namespace), query=reader)
         return found
 
-    def found(self, unit: Unit, finding: Finding, item: str = "") -> None:
+    def add_finding(self, unit: Unit, finding: Finding, item: str = "") -> None:
         """Record a finding about a source or a template for a unit. It is normal that a query is empty for one item."""
         if not item:
             self.findings.setdefault(unit.key, []).append(finding)

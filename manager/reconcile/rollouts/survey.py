@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Collection, Container, Iterable
+from typing import Final
 
 from apis.intent import Intent, Rollout
 from apis.kind import Parent
@@ -23,7 +24,7 @@ from policy.rollout.items import (
     ignorable,
     ignore_list,
     is_on_ignore_list,
-    parts_testing_change,
+    parts_that_count,
     subject_of,
     with_edited,
     with_outdated,
@@ -32,6 +33,12 @@ from policy.rollout.sections import Items
 from policy.rollout.targets import is_broken, is_refused, is_withdrawn_by_item, lacks_manifest
 from policy.ssa.payload import digest_of
 from policy.tenancy import served_labels
+
+_PARENT: Final = None
+"""The key of the parent's own digest among the digests of its sources."""
+
+_ITEM_SOURCES = ""
+"""In a group's digest, the name that stands for all sources that its items read. No source has this name."""
 
 
 class Survey(Findings):
@@ -42,27 +49,30 @@ class Survey(Findings):
         self._ignored = items.ignore_list
         self._earlier_items = previous._item_digests if previous else None  # of the same rollout and spec
         self._item_digests: dict[tuple[str, str], str] = {}
-        self._testing_parts: set[str] = set()
-        self._testing_index = PartIndex(())
+        self._counting_parts: set[str] = set()  # those whose failure can be blamed on the rollout
+        self._counting_index = PartIndex(())
         self._selections = selection_digests(intent)
         self._item_sources = ItemSources(items)
         self._item_groups = {path: content_digest(group) for path, group in self._specs.items() if group.for_each}
         self._is_complete = True
         self._account = ""
-        self._pinned: dict[Source | None, str] = {}  # the digests of the inputs; None stands for the parent
+        self._pinned: dict[Source | None, str] = {}  # the digests of the inputs
         self._readers: dict[Source, set[SourceReader]] = defaultdict(set)
         self.shared_sources: set[Source] = set()  # those that several units read
-        self.kept: Reads = {}  # their content, while the rollout needs it to reach the overdue units
+        self.kept_reads: Reads = {}  # their content, while a newer version waits (`is_deferred`)
 
     @property
     def items(self) -> Items:
         """`Progress.items`."""
         return self._item_sources.stored(self._ignored)
 
-    async def admits(self, parent: Parent, proposal: Proposal, reads: Reads) -> bool:
-        """Whether a plan has the inputs that the survey first saw. A plan from other inputs would bypass the waves."""
+    async def pin_inputs(self, parent: Parent, proposal: Proposal, reads: Reads) -> bool:
+        """Record the digests of the inputs that are new in this plan, and return whether all others are unchanged.
+
+        The inputs are the parent and its sources. A plan from changed inputs would bypass the waves.
+        """
         annotations = {key: value for key, value in parent.annotations.items() if not key.startswith(f"{GROUP}/")}
-        found: dict[Source | None, str] = {None: digest_of([parent.uid, parent.generation, parent.labels, annotations])}
+        found: dict[Source | None, str] = {_PARENT: digest_of([parent.uid, parent.generation, parent.labels, annotations])}
         for source in proposal.readers:
             try:
                 found[source] = digest_of([visible(item, status=not source.ignores_status) for item in await reads[source]])
@@ -83,7 +93,7 @@ class Survey(Findings):
 
     async def add(self, parent: Parent, proposal: Proposal, reads: Reads) -> None:
         """Pin the inputs of a plan, and record its changes."""
-        await self.admits(parent, proposal, reads)
+        await self.pin_inputs(parent, proposal, reads)
         self._item_digests |= proposal.item_digests
         if self._earlier_items is not None:
             self._ignored = with_edited(self._ignored, self._earlier_items, proposal.item_digests)
@@ -99,8 +109,8 @@ class Survey(Findings):
     def conclude(self, records: RecordIndex, *, is_running: bool) -> None:
         """Compute the results, after all units are planned. A rollout `is_running` if its records have their baselines."""
         if self._item_digests:
-            self._testing_parts = parts_testing_change(records.values(), self._item_digests, is_running=is_running)
-            self._testing_index = PartIndex(self._testing_parts)
+            self._counting_parts = parts_that_count(records.values(), self._item_digests, is_running=is_running)
+            self._counting_index = PartIndex(self._counting_parts)
 
         sources: dict[str, set[tuple[str, str]]] = defaultdict(set)
         for source, readers in self._readers.items():
@@ -112,24 +122,24 @@ class Survey(Findings):
         self._item_sources.conclude(self._item_groups.values(), complete=self._is_complete)
         for path, digest in self._item_groups.items():
             if revision := self._item_sources.revision(digest):
-                sources[path].add(("", revision))
-        self.identify(records, self._pinned[None], self._account, sources)
+                sources[path].add((_ITEM_SOURCES, revision))
+        self.identify(records, self._pinned[_PARENT], self._account, sources)
         self._readers.clear()
         self._earlier_items = None
 
     def is_of(self, intent: Intent) -> bool:
-        """Whether the groups are unchanged since this survey."""
+        """Whether the survey is of the groups that this intent has."""
         return intent.groups == self._intent.groups
 
     def ignore_edited(self, proposal: Proposal) -> None:
-        """If an item that is new or edited since the survey fails, that says nothing about the rollout."""
+        """Ignore the items that are new or edited since the survey. Their failure says nothing about the rollout."""
         self._ignored = with_edited(self._ignored, self._item_digests, proposal.item_digests)
 
     def ignore_list_for(self, problems: Collection[UnitProblem], records: RecordIndex) -> frozenset[str]:
         """`Items.ignore_list` for the failures between two rollouts."""
         in_waves = [problem for problem in problems if not self.is_immediate(problem.group.path)]
-        broken = failing_units(in_waves, filter(is_broken, records.failed.values()))
-        return ignore_list([*failing_objects(problems, records), *ignorable(broken, self.fleet.members.values())])
+        broken = target_and_group_failures(in_waves, filter(is_broken, records.failed.values()))
+        return ignore_list([*item_and_copy_failures(problems, records), *ignorable(broken, self.fleet.members.values())])
 
     def ignore(self, ignored: frozenset[str]) -> None:
         """Add entries to the ignore list."""
@@ -150,7 +160,7 @@ class Survey(Findings):
         return dict(sorted((str(source), self._pinned[source]) for source in self.shared_sources))
 
     def planned(self, proposal: Proposal) -> SurveyedBatch:
-        """The parts of a proposal that a rollout needs."""
+        """The data of a proposal that a rollout needs."""
         served = served_labels(self._intent, proposal.rendered, proposal.tenancy) if proposal.tenancy else {}
         plan = proposal.plan
         if self._ignored:
@@ -162,30 +172,31 @@ class Survey(Findings):
         return SurveyedBatch(plan, served, [(problem.unit, problem.group.path) for problem in problems])
 
     def can_halt(self, problem: UnitProblem, recorded_parts: Container[str]) -> bool:
-        """An item that had failed before, or has never had a target, says nothing about a change."""
-        if self._ignores(_subject(problem)):
+        """Whether a render problem can halt the rollout. An item that failed before, or never had a target, cannot."""
+        if self._ignores(_ignore_list_name(problem)):
             return False
         return not problem.item or problem.part in recorded_parts
 
     def is_ignored(self, record: Record, leaving: Container[Key]) -> bool:
-        """Whether a target is kept or refused because of its item. An applied target that is unhealthy always counts."""
+        """Whether the rollout ignores a failed or `leaving` target, because its item is the cause, and not the change."""
         is_leaving = record.key in leaving
         if is_leaving and (is_withdrawn_by_item(record) or (record.ok and is_several(record.item))):
-            return True
+            return True  # its item has withdrawn it, or it is shared by items and only waits for its removal
         if is_single(record.item) and is_refused(record) and not self._has_target(record.part):
-            return True
+            return True  # its item has never worked
         if not is_leaving and not lacks_manifest(record):
-            return False
+            return False  # it has received the change, so its health always counts
         if self._ignores(subject_of(record)):
-            return True
+            return True  # it failed before the rollout, or its item was edited since
+        # If the fields that select the items have changed, the rollout itself may have withdrawn the target.
         may_be_deselected = is_leaving and ItemDigest.parse(record.item_digest).selection not in self._selections
-        return not may_be_deselected and not self._tests_change(record)
+        return not may_be_deselected and not self._counts_for_rollout(record)
 
-    def _tests_change(self, record: Record) -> bool:
-        """Whether the spec renders a target, or an item that its team has not created, edited or deleted."""
+    def _counts_for_rollout(self, record: Record) -> bool:
+        """Whether a target's failure can be blamed on the rollout: it needs no item, or its team has left its item unchanged."""
         if not record.item_digest or is_shared_with_spec(record.item):
             return True
-        return any(part in self._testing_parts and not self._ignores(part) for part in self._testing_index.possible(record))
+        return any(part in self._counting_parts and not self._ignores(part) for part in self._counting_index.possible(record))
 
     def _has_target(self, part: str) -> bool:
         return any(self._records[key].uid for key in self._records.of((part,)))
@@ -194,16 +205,16 @@ class Survey(Findings):
         return bool(self._ignored) and any(is_on_ignore_list(self._ignored, name) for name in names)
 
 
-def failing_objects(problems: Iterable[UnitProblem], records: RecordIndex) -> list[tuple[str, str | Key]]:
-    """The parts and the copies that fail because of a single object, with their units. They must not stop a rollout."""
+def item_and_copy_failures(problems: Iterable[UnitProblem], records: RecordIndex) -> list[tuple[str, str | Key]]:
+    """The unit and the name of each item or copy that fails by itself. These failures must not stop a rollout."""
     unapplied = ((record.unit, subject_of(record)) for record in records.failed.values() if lacks_manifest(record))
     refused = [(unit, name) for unit, name in unapplied if is_part(name)]
     unrendered = (problem for problem in problems if problem.only or problem.item)
-    return [*refused, *((problem.unit, _subject(problem)) for problem in unrendered)]
+    return [*refused, *((problem.unit, _ignore_list_name(problem)) for problem in unrendered)]
 
 
-def failing_units(problems: Iterable[UnitProblem], failed: Iterable[Record]) -> list[tuple[str, str | Key]]:
-    """The failing targets, and the groups that cannot be rendered, with their units."""
+def target_and_group_failures(problems: Iterable[UnitProblem], failed: Iterable[Record]) -> list[tuple[str, str | Key]]:
+    """The unit and the name of each `failed` target, and of each group that cannot be rendered at all."""
     groups = ((problem.unit, _group_in_unit(problem)) for problem in problems if not problem.only and not problem.item)
     return [*groups, *((record.unit, record.key) for record in failed)]
 
@@ -212,7 +223,7 @@ def _group_in_unit(problem: UnitProblem) -> str:
     return f"{problem.group.path} {problem.unit}"
 
 
-def _subject(problem: UnitProblem) -> str | Key:
+def _ignore_list_name(problem: UnitProblem) -> str | Key:
     return problem.only or problem.part
 
 

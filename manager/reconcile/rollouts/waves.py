@@ -17,7 +17,7 @@ from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.planning.plan_context import NO_UNIT, PlanRequest, UnitProblem
 from manager.reconcile.planning.planner import Proposal, owner_of, plan_units
 from manager.reconcile.rendering.sources import Reads
-from manager.reconcile.rollouts.survey import Survey, failing_objects, failing_units
+from manager.reconcile.rollouts.survey import Survey, item_and_copy_failures, target_and_group_failures
 from manager.reconcile.state import WHOLE, ParentState, RolloutState
 from policy.agenda.batching import forecast_size
 from policy.kube.timestamps import parse_time
@@ -63,7 +63,7 @@ class Waves:
             return units
         await self._state.inventory.confirm()
         rollout.progress = progress = Progress.of(self._state.inventory.status)
-        self.reads = dict(rollout.survey.kept) if progress.backlog.superseded else {}
+        self.reads = dict(rollout.survey.kept_reads) if progress.backlog.superseded else {}
         left = time_left(progress.health, rollout.survey.fleet.spec, self._ctx.clock.now())
         late = (unit for unit, seconds in left.items() if seconds <= SOON)
         return None if units is None else units.union(progress.due, late)
@@ -83,19 +83,23 @@ class Waves:
         continued = None
         problems = list(state.last_plan.all_problems())
         if stored.phase is Phase.COMPLETE:
-            stored = _with_ignore_list(stored, stored.items.ignore_list or ignore_list(failing_objects(problems, state.records)))
+            stored = _with_ignore_list(
+                stored, stored.items.ignore_list or ignore_list(item_and_copy_failures(problems, state.records))
+            )
         elif previous and previous.is_of(intent):
             continued = previous
         elif previous:
             # The spec was edited during the rollout. Items that work again leave the ignore list, so that they can halt it.
-            failing = failing_objects(problems, state.records) + failing_units(problems, state.records.failed.values())
+            failing = item_and_copy_failures(problems, state.records) + target_and_group_failures(
+                problems, state.records.failed.values()
+            )
             still_failing = [(unit, name) for unit, name in failing if is_on_ignore_list(stored.items.ignore_list, name)]
             stored = _with_ignore_list(stored, ignore_list(still_failing))
         self._fresh = self._fresh or not stored.digests.revision
         survey = await self._survey(intent, intent.rollout, self.reads, stored, continued)
         superseded = False
         found = survey.revision(stored, previous)
-        kept = previous.kept if previous else {}
+        kept = previous.kept_reads if previous else {}
         if kept and is_deferred(stored, found, self._requests):
             reads = dict(kept)
             earlier = await self._survey(intent, intent.rollout, reads, stored, continued)
@@ -119,7 +123,7 @@ class Waves:
         )
         progress = replace(progress, digests=replace(progress.digests, unit_baselines=unit_baselines), items=survey.items)
         if is_starving(progress, self._requests):
-            survey.kept = {source: self.reads[source] for source in survey.shared_sources}
+            survey.kept_reads = {source: self.reads[source] for source in survey.shared_sources}
         state.rollout = RolloutState(progress, survey)
 
     async def _update_baselines(self, before: Progress, after: Progress) -> None:
@@ -206,9 +210,11 @@ class Waves:
         survey.conclude(state.records, is_running=stored.phase is not Phase.COMPLETE)
         return survey
 
-    async def admits(self, proposal: Proposal) -> bool:
-        """Whether the plan is made from the inputs that the rollout distributes."""
-        return self._state.rollout is None or await self._state.rollout.survey.admits(self._state.parent, proposal, self.reads)
+    async def pin_inputs(self, proposal: Proposal) -> bool:
+        """Whether the plan is made from the inputs that the rollout distributes. See `Survey.pin_inputs`."""
+        return self._state.rollout is None or await self._state.rollout.survey.pin_inputs(
+            self._state.parent, proposal, self.reads
+        )
 
     def accept(self, proposal: Proposal, units: frozenset[str] | None) -> None:
         """Update the rollout with the units that join, leave or change."""
@@ -284,7 +290,7 @@ class Waves:
         if after.phase is Phase.COMPLETE:
             survey.finish()
         if not is_starving(after, self._requests):
-            survey.kept = {}
+            survey.kept_reads = {}
             result.requeue_after(WHOLE, 0.0 if before.backlog.superseded else None)
 
         may_be_restoring = self._fresh and bool(self._creates)

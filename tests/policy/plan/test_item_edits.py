@@ -14,7 +14,7 @@ from policy.plan.decision import Decision, Item, Verb
 from policy.plan.for_each.item_edits import selection_digest, with_item_edits
 from policy.plan.groups import CurrentGroups
 from policy.plan.order import Plan
-from policy.rollout.items import is_on_ignore_list, parts_testing_change, with_outdated
+from policy.rollout.items import is_on_ignore_list, parts_that_count, with_outdated
 from tests.support.build import OWNER, record, want
 
 ITEM = "Secret solar-dev/a"
@@ -142,13 +142,13 @@ def test_a_renamed_role_of_several_items_follows_them(contents, early):
 def test_a_new_item_is_ignored_if_older_items_test_its_group(group, baseline, is_running, ignored):
     older = record(item=ITEM, baseline=baseline)
     digests = {(PART, "g"): "f/1", (f"{PART}b", group): "f/2"}
-    assert parts_testing_change([older], digests, is_running=is_running) == ({PART} if ignored else {PART, f"{PART}b"})
+    assert parts_that_count([older], digests, is_running=is_running) == ({PART} if ignored else {PART, f"{PART}b"})
 
 
 def test_items_with_only_a_shared_target_are_not_new():
     records = [record(item=several([ITEM, f"{ITEM}b"]))]
     digests = {(PART + suffix, "g"): "f/1" for suffix in ("", "b", "c")}
-    assert parts_testing_change(records, digests, is_running=False) == {PART, f"{PART}b"}
+    assert parts_that_count(records, digests, is_running=False) == {PART, f"{PART}b"}
 
 
 @pytest.mark.parametrize("sharers", [TWO, MANY])
