@@ -40,7 +40,7 @@ from manager.reconcile.planning.plan_context import InstanceSource
 from manager.reconcile.pruning.early_revocation import has_bindings, revoke_early_without_saving
 from manager.reconcile.pruning.finalize import prune_without_finalizer
 from manager.reconcile.pruning.prune import prune_all
-from manager.reconcile.reporting.halted import report_halt
+from manager.reconcile.reporting.halted import report_aborted
 from manager.reconcile.state import WHOLE, ParentState, pruned_of, ready_of
 from manager.reconcile.storage.inventory import Inventory
 from manager.reconcile.storage.packed import unpacked
@@ -295,7 +295,7 @@ class Controller:
 
             self._halts[uid] += 1
             if not isinstance(problem, Unavailable) or self._halts[uid] > SILENT_ATTEMPTS:
-                await report_halt(self.ctx, state.parent if state is not None else parent, state, problem)
+                await report_aborted(self.ctx, state.parent if state is not None else parent, state, problem)
         else:
             self._halts.pop(uid, None)
 

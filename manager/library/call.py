@@ -319,7 +319,7 @@ async def _halt(cluster: OwnerCluster, parent: Parent, problem: Problem) -> Mani
     elif isinstance(problem, Blocked) and problem.reason != Reason.UNRESOLVED:
         problem = problem.reworded(f"{NOT_PERMITTED} ({problem})")
     latest = Parent(parent.kind, cluster.parent)
-    ready = report.ready_condition(StatusInput(latest, {}, format_time(_now()), hold=problem))
+    ready = report.ready_condition(StatusInput(latest, {}, format_time(_now()), parent_problem=problem))
     new = ITEMS not in latest.status and not is_lost(parent)
     await (await Inventory.unread(cluster, latest)).amend({"conditions": [ready]} | ({ITEMS: []} if new else {}))
     return ready

@@ -35,14 +35,14 @@ def with_skipped(records: Mapping[Key, Record], wanted: Mapping[Key, Ref]) -> di
 def ready_condition(facts: StatusInput) -> Manifest:
     """The Ready condition as for a parent, except that nothing is rendered."""
     before = ready_in(facts.parent.status)
-    hold = facts.hold
+    parent_problem = facts.parent_problem
     if unnamed := [str(each.problem) for each in facts.problems if each.ref is None]:  # the others have a record
-        hold = Invalid(Reason.INVALID, listing(unnamed))
-    if hold is None and facts.parent.deleting and not facts.records:
-        hold = Blocked(Reason.DELETING, finalized_message(facts.hints))
+        parent_problem = Invalid(Reason.INVALID, listing(unnamed))
+    if parent_problem is None and facts.parent.deleting and not facts.records:
+        parent_problem = Blocked(Reason.DELETING, finalized_message(facts.hints))
     status = facts.parent.status | {"observedGeneration": (before or {}).get("observedGeneration")}
     parent = Parent(facts.parent.kind, facts.parent.object | {"status": status})
-    return conditions(replace(facts, parent=parent, hold=hold, problems=()), [before] if before else [])[0]
+    return conditions(replace(facts, parent=parent, parent_problem=parent_problem, problems=()), [before] if before else [])[0]
 
 
 def finalized_message(warnings: Iterable[str]) -> str:

@@ -230,7 +230,7 @@ async def _report_blocked(
 
     outside, inside = forecast.split(proposal.plan)
     keys = frozenset(decision.key for decision in outside.decisions)
-    save = partial(save_status, ctx, state, hooks, hold=problem, outside=keys)
+    save = partial(save_status, ctx, state, hooks, parent_problem=problem, outside=keys)
     result = retry(state, WHOLE, [problem])
     unfinished, requeues = await prune_bindings_of_people(ctx, state, forecast, inside, save, interruption.is_due)
     result.merge(requeues)

@@ -72,11 +72,11 @@ def statuses(kind: Kind, manifest: Manifest) -> Iterator[tuple[Manifest, str, st
     else:
         parent, dependency = Parent(kind, manifest), Blocked(Reason.DEPENDENCY_NOT_READY, "later")
         yield report(StatusInput(parent, {}, NOW)), "Healthy", "current"
-        yield report(StatusInput(parent, {}, NOW, hold=FORBIDDEN)), "Degraded", "waits"
+        yield report(StatusInput(parent, {}, NOW, parent_problem=FORBIDDEN)), "Degraded", "waits"
         if kind.kind != "Tenant":
             yield report(StatusInput(parent, {}, NOW, working=True)), "Progressing", "waits"
-            yield report(StatusInput(parent, {}, NOW, hold=dependency)), "Progressing", "waits"
-            yield report(StatusInput(parent, {}, NOW, hold=INVALID)), "Degraded", "failed"
+            yield report(StatusInput(parent, {}, NOW, parent_problem=dependency)), "Progressing", "waits"
+            yield report(StatusInput(parent, {}, NOW, parent_problem=INVALID)), "Degraded", "failed"
 
 
 def cases(kind: Kind) -> Iterator[tuple[Manifest, str, str]]:

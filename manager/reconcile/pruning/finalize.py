@@ -41,8 +41,8 @@ _DENIED = frozenset({Reason.FORBIDDEN, Reason.ACCOUNT_MISSING, Reason.UNRESOLVED
 class SaveStatus(Protocol):
     """Saves the records together with a status."""
 
-    async def __call__(self, *, hold: Problem | None = None, working: bool = False) -> None:
-        """`hold` is a problem that blocks the whole parent, and `working` reports work in progress."""
+    async def __call__(self, *, parent_problem: Problem | None = None, working: bool = False) -> None:
+        """`parent_problem` is a problem that blocks the whole parent, and `working` reports work in progress."""
 
 
 async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save: SaveStatus) -> Result:
@@ -58,7 +58,7 @@ async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save
     if confirmed_records(state.parent, state.records):  # the annotation came before the deletion
         result.requeue(WHOLE)
     if problem := cordon(state.parent, state.parent.namespace, ctx.scheduler.plan_context(state.parent).tenancy):
-        await save(hold=problem)
+        await save(parent_problem=problem)
         return result
     if state.records or library:
         await save()

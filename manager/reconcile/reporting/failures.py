@@ -1,4 +1,4 @@
-"""Builds `status.failures`, which has the messages of the conditions Ready and PruneBlocked in parts."""
+"""Builds `status.failures`, which has the subject, the cause and the remedy of each failure in Ready and PruneBlocked."""
 
 from collections.abc import Collection, Iterable, Iterator
 from itertools import chain, islice
@@ -46,23 +46,23 @@ def failures_field(facts: StatusInput, status: Manifest) -> Manifest:
 
 
 def _of_ready(facts: StatusInput, reason: str) -> list[Failure]:
-    known = [each.remedy for each in failures_in(facts.parent.status)]
-    if (hold := facts.hold) is not None:
-        unpruned = of_targets("Failed to prune {}", _without_waiting(kept_outside(facts)), known)
-        return [blocked(facts.parent, hold.reason, str(hold), hold.remedy), *_listed(unpruned)]
+    known_remedies = [each.remedy for each in failures_in(facts.parent.status)]
+    if (parent_problem := facts.parent_problem) is not None:
+        unpruned = of_targets("Failed to prune {}", _without_unconfirmed(kept_outside(facts)), known_remedies)
+        return [blocked(facts.parent, parent_problem.reason, str(parent_problem), parent_problem.remedy), *_truncated(unpruned)]
     if facts.cordoned:
         return []
     if reason == Reason.ROLLOUT_HALTED and (halted := facts.rollout_in(Phase.HALTED)):
-        return [_of_halt(facts, halted), *_listed(_causes(halted_part(facts, halted), known))]
-    return _listed(_causes(facts, known)) if reason in (Reason.FAILED, Reason.UNHEALTHY) else []
+        return [_of_halt(facts, halted), *_truncated(_causes(halted_part(facts, halted), known_remedies))]
+    return _truncated(_causes(facts, known_remedies)) if reason in (Reason.FAILED, Reason.UNHEALTHY) else []
 
 
-def _without_waiting(records: Iterable[Record]) -> list[Record]:
+def _without_unconfirmed(records: Iterable[Record]) -> list[Record]:
     return [record for record in records if record.reason not in NEED_CONFIRMATION]
 
 
 def _of_confirmations(facts: StatusInput) -> Iterator[Failure]:
-    """The remedy names no way to confirm, because each client has its own."""
+    """The deletions that wait for a confirmation. The remedy names no way to confirm, because each client has its own."""
     records = indexed(facts.records)
     budget = [remedy_of(message) for reason, message in facts.warnings if reason == Reason.PRUNE_BLOCKED]
     for reason, noun, remedy in (
@@ -82,24 +82,26 @@ def _of_halt(facts: StatusInput, rollout: Progress) -> Failure:
     return Failure(f"The rollout has halted {where}", "", cause, remedy)
 
 
-def _listed(failures: Iterator[Failure]) -> list[Failure]:
+def _truncated(failures: Iterator[Failure]) -> list[Failure]:
     found = list(failures)
     rest = len(found) - MAX_LISTED_FAILURES
     return found if rest <= 0 else [*found[:MAX_LISTED_FAILURES], Failure(f"Not listed: {counted(rest, 'other cause')}")]
 
 
-def _causes(facts: StatusInput, known: Collection[str]) -> Iterator[Failure]:
+def _causes(facts: StatusInput, known_remedies: Collection[str]) -> Iterator[Failure]:
     is_pruning_all = bool(facts.parent.deleting and facts.records)
     unrendered = (
         RenderingFailure(each.item or each.unit, each.unit, each.problem.reason, text, each.problem.remedy)
         for each in (() if is_pruning_all else facts.problems)
         for text in (located(each.source, str(each.problem)),)
     )
-    pruning, applying = map(_without_waiting, failed_records(facts))
+    pruning, applying = map(_without_unconfirmed, failed_records(facts))
     yield from of_rendering(unrendered, facts.noun)
-    yield from chain(of_targets("Failed to prune {}", pruning, known), of_targets("Failed to apply {}", applying, known))
+    yield from chain(
+        of_targets("Failed to prune {}", pruning, known_remedies), of_targets("Failed to apply {}", applying, known_remedies)
+    )
     if is_pruning_all:
         return
-    whats = "The health check of {} has failed", "The health check of {} has exceeded spec.rollout.timeout"
-    for what, records in zip(whats, unhealthy_records(facts), strict=True):
-        yield from of_targets(what, records, known, lambda record: pod_remedy(record.key))
+    headlines = "The health check of {} has failed", "The health check of {} has exceeded spec.rollout.timeout"
+    for headline, records in zip(headlines, unhealthy_records(facts), strict=True):
+        yield from of_targets(headline, records, known_remedies, lambda record: pod_remedy(record.key))

@@ -19,7 +19,7 @@ from policy.upgrade.parents import may_write_summary
 log = structlog.get_logger("copyhold")
 
 
-async def report_halt(ctx: ReconcileContext, parent: Parent, state: ParentState | None, problem: Problem) -> None:
+async def report_aborted(ctx: ReconcileContext, parent: Parent, state: ParentState | None, problem: Problem) -> None:
     """Emit a Warning Event, and set Ready=False if the API server accepts that. `state` is None if loading failed."""
     refused = state is not None and state.inventory.failure is problem
     reason = Reason.STATUS_NOT_WRITTEN if refused else problem.reason

@@ -16,7 +16,7 @@ from manager.reconcile.planning.plan_context import UnitProblem
 from manager.reconcile.rendering.rendered import RenderedInstance
 from policy.agenda.requests import HANDLED, handled_token, takes_requests
 from policy.health.rules import is_awaited
-from policy.kube.conditions import condition as told_so
+from policy.kube.conditions import condition as build_condition
 from policy.kube.conditions import cut, ready_of
 from policy.plan.dependencies import (
     Tolerated,
@@ -69,10 +69,10 @@ class StatusInput:
     parent: Parent
     records: Mapping[Key, Record]
     now: str
-    hold: Problem | None = None  # the problem that blocks the whole parent
+    parent_problem: Problem | None = None  # it blocks the whole parent
     cordoned: bool = False
     drift: Drift | None = None
-    working: bool = False
+    working: bool = False  # the reconcile is not complete
     problems: Sequence[UnitProblem] = ()
     identity: Identity | None = None
     tenants: tuple[str, ...] | None = None
@@ -81,13 +81,13 @@ class StatusInput:
     leaving: frozenset[Key] = field(default_factory=frozenset)  # recorded, but no longer wanted
     units: frozenset[str] | None = None  # the selected units; None until the scope has been evaluated
     instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # by unit
-    spaces: Mapping[str, Manifest] = field(default_factory=dict)  # all namespaces
-    outside: frozenset[Key] = frozenset()  # the targets that are pruned in spite of `hold`
+    namespaces: Mapping[str, Manifest] = field(default_factory=dict)  # all of the cluster
+    outside: frozenset[Key] = frozenset()  # the targets outside the scope, which are pruned in spite of `parent_problem`
     hints: tuple[str, ...] = ()  # why there may be fewer targets than expected
     rollout: Progress | None = None
     rollout_hints: tuple[str, ...] = ()
-    orphan_groups: str = ""
-    orphans: tuple[str, ...] = ()
+    orphan_groups: str = ""  # `LastPlan.orphan_groups`
+    orphans: tuple[str, ...] = ()  # digests of the orphaned objects that the parent may take back
     answered: str = ""  # the token of the last request whose reconcile is complete
     tolerated: Tolerated = frozenset()
 
@@ -119,9 +119,13 @@ def report(status_input: StatusInput) -> Manifest:
         status["pruned"] = list(map(_pruned_count, status_input.pruned))
 
     applied = is_satisfying(status) or is_applied(status_input.parent)
-    is_waiting_to_apply = status_input.hold is not None and status_input.hold.reason == Reason.DEPENDENCY_NOT_READY
-    earlier = before.get("appliedSpec", "") if status_input.cordoned or is_waiting_to_apply else ""  # a revert finds it
-    status["appliedSpec"] = spec_digest(status_input.parent) if applied else earlier  # even if empty: see policy.upgrade
+    is_waiting_to_apply = (
+        status_input.parent_problem is not None and status_input.parent_problem.reason == Reason.DEPENDENCY_NOT_READY
+    )
+    # While the new spec waits, the previous digest stays, so that a reverted spec counts as applied at once.
+    earlier = before.get("appliedSpec", "") if status_input.cordoned or is_waiting_to_apply else ""
+    # The field is written even if it is empty, because its absence has a meaning: see `policy.upgrade.parents.applied_spec`.
+    status["appliedSpec"] = spec_digest(status_input.parent) if applied else earlier
     if status_input.parent.traits.has_groups and status_input.parent.traits.in_controller:
         status["stalledAtUpgrade"] = stalled_at_upgrade(status_input.parent)
     if takes_requests(status_input.parent):
@@ -175,7 +179,7 @@ def _expired_confirmation(status_input: StatusInput) -> str:
     parent = status_input.parent
     blocked = any(indexed(status_input.records).with_reason(Reason.RECREATE_BLOCKED))
     unfinished = blocked or status_input.leaving or status_input.working
-    stopped = status_input.cordoned or status_input.hold is not None
+    stopped = status_input.cordoned or status_input.parent_problem is not None
     if unfinished or stopped:
         return str(parent.status.get("expiredConfirmation", ""))
     return parent.annotations.get(CONFIRM_PRUNE, "")[:MAX_CONFIRMATION]
@@ -186,13 +190,15 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
     known = {condition["type"]: condition for condition in before}
     ready, reason, message = _ready(status_input)
     stalled = (reason, message) if reason == Reason.ROLLOUT_HALTED else _stalled_cause(status_input)
-    busy = status_input.working or (is_waiting(status_input) and status_input.hold is None and not status_input.cordoned)
-    warnings, additions = _warnings(status_input)
+    busy = status_input.working or (
+        is_waiting(status_input) and status_input.parent_problem is None and not status_input.cordoned
+    )
+    warnings, repeated_warnings = _warnings(status_input)
     if status_input.cordoned:
         cordon = ("True", Reason.CORDONED, "is cordoned: nothing is applied or pruned")
     else:
         cordon = ("False", Reason.ACTIVE, "not cordoned")
-        message = "; ".join([message, *additions])
+        message = "; ".join([message, *repeated_warnings])
 
     stall_reason, stall_message = stalled or (Reason.SUCCEEDED, "")
     rows: list[tuple[str, str, Reason, str]] = [
@@ -202,7 +208,7 @@ def conditions(status_input: StatusInput, before: Iterable[Mapping[str, Any]]) -
         ("Cordoned", *cordon),
     ]
     rows += [(str(Reason.DRIFTED), *status_input.drift.condition)] if status_input.drift else []
-    rows += [(str(word), "True", word, text) for word, text in warnings.items()]
+    rows += [(str(warning), "True", warning, text) for warning, text in warnings.items()]
     rows += [(str(Reason.ITEMS_NOT_READY), *partial)] if (partial := _partial_failure(status_input)) else []
     return [condition(status_input, known.get(row[0]), *row) for row in rows]
 
@@ -243,11 +249,11 @@ def _warnings(status_input: StatusInput) -> tuple[dict[Reason, str], list[str]]:
 def _partial_failure(status_input: StatusInput) -> tuple[str, Reason, str] | None:
     """The condition ItemsNotReady, if only some items or units keep the parent from being Ready.
 
-    It is Unknown if the spec has not worked yet. A tenant can cause work at any time, so unfinished work does not stop the
-    dependents. It proves nothing, so it starts none.
+    It is Unknown if the spec has not worked yet. A tenant can trigger a reconcile at any time, so an unfinished reconcile
+    does not stop the dependent parents. It does not show that a new spec works either, so it lets no waiting one start.
     """
     parent = status_input.parent
-    is_stopped = status_input.hold is not None or status_input.cordoned or parent.deleting
+    is_stopped = status_input.parent_problem is not None or status_input.cordoned or parent.deleting
     is_rolling_out = status_input.rollout is not None and status_input.rollout.phase is not Phase.COMPLETE
     if is_stopped or is_rolling_out or (status_input.working and not satisfies_applied_dependents(parent)):
         return None
@@ -255,15 +261,15 @@ def _partial_failure(status_input: StatusInput) -> tuple[str, Reason, str] | Non
     records = indexed(status_input.records)
     unrendered = {problem.part for problem in status_input.problems}
     has_worked = is_applied(parent) or satisfies_dependents(parent)
-    can_prove = has_worked or not status_input.working
-    if can_prove and only_items_fail(records, unrendered, has_worked=has_worked):
+    may_count_as_working = has_worked or not status_input.working
+    if may_count_as_working and only_items_fail(records, unrendered, has_worked=has_worked):
         return "True", Reason.ITEMS_NOT_READY, "only some items are not Ready, so dependent parents do not wait"
 
     is_unready = parent.traits.has_groups and bool(status_input.working or records.failed or unrendered)
     if not is_unready or not works_elsewhere(records, unrendered):
         return None
     some_fail = f"only some {status_input.noun}s are not Ready"
-    if has_worked or (can_prove and has_only_earlier_failures(records, unrendered, status_input.tolerated)):
+    if has_worked or (may_count_as_working and has_only_earlier_failures(records, unrendered, status_input.tolerated)):
         return "True", Reason.ITEMS_NOT_READY, f"{some_fail}, so dependent parents do not wait"
     return "Unknown", Reason.ITEMS_NOT_READY, f"{some_fail} with the new spec, so only new and edited dependent parents wait"
 
@@ -273,7 +279,7 @@ def condition(
 ) -> Manifest:
     """One condition. Its transition time is kept from `before` if its status is unchanged."""
     generation = status_input.parent.generation
-    return told_so(before, type_, status, reason, plain_text(message), generation=generation, now=status_input.now)
+    return build_condition(before, type_, status, reason, plain_text(message), generation=generation, now=status_input.now)
 
 
 def _condition_status(value: bool) -> str:
@@ -281,16 +287,21 @@ def _condition_status(value: bool) -> str:
 
 
 def _ready(status_input: StatusInput) -> tuple[str, Reason, str]:
-    if status_input.hold is not None:
+    if status_input.parent_problem is not None:
         kept = kept_outside(status_input)
-        return "False", status_input.hold.reason, "; ".join([str(status_input.hold), *_failure_messages("prune", kept)])
+        return (
+            "False",
+            status_input.parent_problem.reason,
+            "; ".join([str(status_input.parent_problem), *_failure_messages("prune", kept)]),
+        )
     if status_input.cordoned:
         return _cordoned_ready(status_input)
     if status_input.parent.deleting and status_input.records:
         return _deleting_ready(status_input)
     if halted := status_input.rollout_in(Phase.HALTED):
         return "False", Reason.ROLLOUT_HALTED, _halted_message(status_input, halted)
-    has_outage = any(indexed(status_input.records).with_reason(Reason.UNAVAILABLE))  # each further write may take 30 seconds
+    # Report it now: each further write may take 30 seconds.
+    has_outage = any(indexed(status_input.records).with_reason(Reason.UNAVAILABLE))
     if status_input.working and not _still_fails(status_input) and not has_outage:
         return "Unknown", Reason.PROGRESSING, _waiting_message(status_input) if is_waiting(status_input) else "processing"
 
@@ -389,8 +400,8 @@ def _still_fails(status_input: StatusInput) -> bool:
     status = status_input.parent.status
     failures = Reason.FAILED, Reason.UNHEALTHY
     is_reported = any(entry["type"] == "Ready" and entry.get("reason") in failures for entry in status.get("conditions") or ())
-    unmended = (record.reason != Reason.PROGRESSING for record in indexed(status_input.records).failed.values())
-    return is_reported and status.get("observedGeneration") == status_input.parent.generation and any(unmended)
+    still_failing = (record.reason != Reason.PROGRESSING for record in indexed(status_input.records).failed.values())
+    return is_reported and status.get("observedGeneration") == status_input.parent.generation and any(still_failing)
 
 
 def _cordoned_ready(status_input: StatusInput) -> tuple[str, Reason, str]:
@@ -468,8 +479,8 @@ def listing(lines: Sequence[str]) -> str:
 
 def _stalled_cause(status_input: StatusInput) -> tuple[Reason, str] | None:
     """The first problem that only an edit can fix."""
-    if isinstance(status_input.hold, Invalid):
-        return status_input.hold.reason, str(status_input.hold)
+    if isinstance(status_input.parent_problem, Invalid):
+        return status_input.parent_problem.reason, str(status_input.parent_problem)
     for unit_problem in status_input.problems:
         if isinstance(unit_problem.problem, Invalid):
             return unit_problem.problem.reason, _message_with_source(unit_problem)

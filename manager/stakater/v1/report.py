@@ -70,7 +70,7 @@ class _Findings:
 
     def is_made(self, space: str) -> bool:
         """Whether the instance was rendered for the current namespace, and not for an earlier one with the same name."""
-        made, live = self.standing.instances.get(space), self.standing.spaces.get(space)
+        made, live = self.standing.instances.get(space), self.standing.namespaces.get(space)
         return made is not None and (live is None or made.space in ("", live["metadata"].get("uid")))
 
 
@@ -88,7 +88,7 @@ def _frozen_namespaces(standing: StatusInput) -> frozenset[str]:
     """The namespaces whose status must not change, because their status Deployed is what keeps them frozen."""
     parent = standing.parent
     try:
-        return frozen_namespaces(parent, parent.intent(), None, standing.spaces)
+        return frozen_namespaces(parent, parent.intent(), None, standing.namespaces)
     except Invalid:  # the spec cannot be rendered, so the previous status still applies
         entries = parent.status.get("deployedNamespaces") or {parent.namespace: parent.status}
         return frozenset(space for space, one in entries.items() if one.get("status") == V1State.DEPLOYED)
@@ -197,8 +197,8 @@ def _namespace_status(seen: _Findings, space: str, before: Manifest) -> UnitStat
     standing = seen.standing
     if seen.as_before(space):
         return as_told(before)
-    if standing.hold is not None:
-        return UnitStatus(V1State.FAILED, str(standing.hold.reason), str(standing.hold))
+    if standing.parent_problem is not None:
+        return UnitStatus(V1State.FAILED, str(standing.parent_problem.reason), str(standing.parent_problem))
     problems = seen.problems.get(space)
     if problems:
         return UnitStatus(V1State.FAILED, str(problems[0].reason), "; ".join(dict.fromkeys(map(str, problems))))

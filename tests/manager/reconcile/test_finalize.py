@@ -33,9 +33,9 @@ async def final_statuses(scene, state):
     """Finalize, and return the blocking reason and the number of records of each status that is not an interim one."""
     saved = []
 
-    async def save(*, hold=None, working=False):
+    async def save(*, parent_problem=None, working=False):
         if not working:
-            saved.append((hold and hold.reason, len(state.records)))
+            saved.append((parent_problem and parent_problem.reason, len(state.records)))
 
     await finalize(scene.ctx, state, NATIVE, save)
     return saved

@@ -80,21 +80,21 @@ CASES = [
         id="the author's mistake in a target",
     ),
     pytest.param(
-        standing(well(), hold=MISTAKE),
+        standing(well(), parent_problem=MISTAKE),
         _row(("False", "Invalid"), stalled=Reason.INVALID),
         "Failed",
         "the spec itself is wrong",
         id="the author's mistake in the spec",
     ),
     pytest.param(
-        standing(well(), hold=REFUSED),
+        standing(well(), parent_problem=REFUSED),
         _row(("False", "AccountMissing")),
         "InProgress",
         "an administrator can fix it",
         id="blocked until an administrator acts",
     ),
     pytest.param(
-        standing(well(), hold=Unavailable("timeout")),
+        standing(well(), parent_problem=Unavailable("timeout")),
         _row(("False", "Unavailable")),
         "InProgress",
         "it passes",
@@ -234,7 +234,7 @@ STANDINGS = st.builds(
         max_size=5,
     ),
     st.lists(st.builds(UnitProblem, st.just("u"), st.sampled_from([MISTAKE, REFUSED, UNREADABLE])), max_size=3).map(tuple),
-    hold=st.sampled_from([None, None, MISTAKE, REFUSED]),
+    parent_problem=st.sampled_from([None, None, MISTAKE, REFUSED]),
     cordoned=st.booleans(),
     working=st.booleans(),
 )
@@ -299,13 +299,13 @@ def test_a_warning_is_a_condition_of_its_own() -> None:
 @pytest.mark.parametrize(
     "of",
     [
-        pytest.param(standing(hold=Blocked(Reason.REFUSED, "x" * 50_000)), id="a long blocking error"),
+        pytest.param(standing(parent_problem=Blocked(Reason.REFUSED, "x" * 50_000)), id="a long blocking error"),
         pytest.param(standing(*(ill(f"t{n}", message="x" * 1024) for n in range(5000))), id="many long failures"),
         pytest.param(
             standing(problems=tuple(UnitProblem(f"u{n}", Unavailable(f"{n} " + "x" * 5000)) for n in range(2000))),
             id="many sources",
         ),
-        pytest.param(standing(hold=Invalid(Reason.INVALID, "x" * 50_000)), id="a long mistake"),
+        pytest.param(standing(parent_problem=Invalid(Reason.INVALID, "x" * 50_000)), id="a long mistake"),
         pytest.param(standing(warnings=((Reason.PRUNE_BLOCKED, "x" * 50_000),)), id="a long warning"),
     ],
 )
@@ -321,8 +321,8 @@ def test_message_length_is_limited(of: StatusInput) -> None:
 def test_service_account_is_reported_and_kept() -> None:
     known = report(standing(identity=Identity("platform", "distributor")))
     assert known["serviceAccount"] == {"namespace": "platform", "name": "distributor"}
-    assert report(standing(before=known, hold=REFUSED))["serviceAccount"] == known["serviceAccount"]
-    assert "serviceAccount" not in report(standing(hold=REFUSED))
+    assert report(standing(before=known, parent_problem=REFUSED))["serviceAccount"] == known["serviceAccount"]
+    assert "serviceAccount" not in report(standing(parent_problem=REFUSED))
 
 
 @pytest.mark.parametrize(
@@ -360,7 +360,7 @@ def test_report_has_none_of_the_inventory_fields() -> None:
 
 def test_each_cause_that_blocks_a_parent_has_its_own_reason() -> None:
     holds: list[Problem] = [MISTAKE, REFUSED, UNREADABLE, Unavailable("t")]
-    assert [told(standing(hold=hold))["Ready"] for hold in holds] == [("False", str(hold.reason)) for hold in holds]
+    assert [told(standing(parent_problem=hold))["Ready"] for hold in holds] == [("False", str(hold.reason)) for hold in holds]
 
 
 def test_the_units_that_failed_to_render_are_listed_by_cause() -> None:
@@ -397,7 +397,7 @@ WAS_READY = report(standing(WORKS))
         pytest.param([WORKS], {"problems": [ODD, UnitProblem("b", MISTAKE)]}, False, id="a group fails"),
         pytest.param([WORKS, record(ok=False, reason=Reason.INVALID)], {}, False, id="a target without an item fails"),
         pytest.param([WORKS, record(ok=False, reason=Reason.PROGRESSING, item="x")], {}, False, id="not healthy yet"),
-        pytest.param([WORKS], {"hold": REFUSED}, False, id="blocked"),
+        pytest.param([WORKS], {"parent_problem": REFUSED}, False, id="blocked"),
         pytest.param([WORKS], {"working": True}, False, id="unfinished"),
     ],
 )
@@ -408,7 +408,7 @@ def test_dependents_go_on_if_only_some_items_fail(others: list[Record], facts: d
 
 
 TAKEN = record(want(namespace="b", unit="b"), ok=False, reason=Reason.FOREIGN)
-WAS_BLOCKED = report(standing(well(), before=WAS_READY, hold=REFUSED))
+WAS_BLOCKED = report(standing(well(), before=WAS_READY, parent_problem=REFUSED))
 UNPROVEN = report(standing(well(), TAKEN))
 AFTER_EDIT = report(standing(well(), TAKEN, tolerated=frozenset({TAKEN.key})))
 
@@ -424,7 +424,7 @@ AFTER_EDIT = report(standing(well(), TAKEN, tolerated=frozenset({TAKEN.key})))
         pytest.param([], {"before": WAS_READY, "working": True}, "True", id="work stops no dependent"),
         pytest.param([], {"before": WAS_BLOCKED, "working": True}, None, id="work starts no dependent"),
         pytest.param([], {"before": WAS_READY, "working": True, "generation": 3}, None, id="work on an edit"),
-        pytest.param([TAKEN], {"before": report(standing(before=AFTER_EDIT, hold=REFUSED))}, "True", id="after a wait"),
+        pytest.param([TAKEN], {"before": report(standing(before=AFTER_EDIT, parent_problem=REFUSED))}, "True", id="after a wait"),
         pytest.param([TAKEN], {"before": WAS_READY, "rollout": Progress(phase=Phase.PROGRESSING)}, None, id="rollout"),
         pytest.param([TAKEN], {"before": WAS_READY, "rollout": Progress(phase=Phase.HALTED)}, None, id="halt"),
         pytest.param([TAKEN], {"before": WAS_READY, "cordoned": True}, None, id="cordoned"),

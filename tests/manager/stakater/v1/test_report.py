@@ -108,7 +108,7 @@ HOME = frozenset({"build"})
         pytest.param(
             stand(single(), ill(), units=HOME, leaving=frozenset({ill().key})), ("Failed", "DisposalFailed"), id="a removal"
         ),
-        pytest.param(stand(single(), hold=HELD), ("Failed", "AccountMissing"), id="blocked"),
+        pytest.param(stand(single(), parent_problem=HELD), ("Failed", "AccountMissing"), id="blocked"),
     ],
 )
 def test_instance_is_deployed_failed_or_without_a_state(standing: StatusInput, expected: tuple[str, str]) -> None:
@@ -137,8 +137,8 @@ DEPLOYED: Manifest = {
 @pytest.mark.parametrize(
     "trouble",
     [
-        pytest.param({"hold": HELD}, id="no ServiceAccount"),
-        pytest.param({"hold": Unavailable("timeout")}, id="a transient error"),
+        pytest.param({"parent_problem": HELD}, id="no ServiceAccount"),
+        pytest.param({"parent_problem": Unavailable("timeout")}, id="a transient error"),
         pytest.param({"working": True}, id="reconciling"),
         pytest.param({"units": frozenset[str]()}, id="its namespace is terminating"),
     ],
@@ -151,7 +151,7 @@ def test_deployed_instance_without_sync_stays_deployed(trouble: dict[str, Any]) 
 
 def test_invalid_spec_keeps_the_deployed_status() -> None:
     parent = single(status=DEPLOYED, template="", sync=True)
-    status = report(stand(parent, hold=Invalid(Reason.INVALID, "spec.template: required")))
+    status = report(stand(parent, parent_problem=Invalid(Reason.INVALID, "spec.template: required")))
     assert word(status) == ("Deployed", "")
     assert conditions(status)["Stalled"] == ("True", "Invalid")
 
@@ -279,7 +279,7 @@ def test_entry_of_a_leaving_namespace_is_removed_with_its_last_target() -> None:
 
 def test_entries_are_kept_until_the_namespaces_are_known() -> None:
     before = report(stand(spread(), target("x", "blue"), target("x", "red"), units=BOTH, instances=both()))
-    held = report(stand(spread(status=before, sync=True), target("x", "blue"), hold=HELD))
+    held = report(stand(spread(status=before, sync=True), target("x", "blue"), parent_problem=HELD))
     assert set(held["deployedNamespaces"]) == set(BOTH)
     assert {word(one) for one in held["deployedNamespaces"].values()} == {("Failed", "AccountMissing")}
     assert held["namespaceCount"] == 2
@@ -315,7 +315,7 @@ def test_manifests_and_mappings_have_hashes_of_their_own() -> None:
     [
         pytest.param({}, id="success"),
         pytest.param({"problems": (UnitProblem("build", UNMAPPED),)}, id="failure"),
-        pytest.param({"hold": HELD}, id="blocked"),
+        pytest.param({"parent_problem": HELD}, id="blocked"),
     ],
 )
 def test_second_reconcile_produces_the_same_status(parent: Parent, rest: dict[str, Any]) -> None:
