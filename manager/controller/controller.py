@@ -126,11 +126,13 @@ class Controller:
         self.extensions = extensions
 
         self.index = TargetIndex()
-        self.queue: Queue[str] = Queue(self._line, self._tenant)
+        self.queue: Queue[str] = Queue(self._subqueue, self._tenant)
         self.states: Tracked[str, ParentState] = Tracked()
         reserved = frozenset({settings.namespace})
         listeners = extensions.listeners
-        self.triggers = Triggers(cache, self.index, self.queue, self.states, reserved, young=elector.young, **listeners)
+        self.triggers = Triggers(
+            cache, self.index, self.queue, self.states, reserved, late_write_seconds=elector.young, **listeners
+        )
         limits = settings.streams, settings.waits
         self.informers = Informers(
             cluster, cache, self.index, self.triggers, *limits, keep_policies, observer.interrupted, settings.families
@@ -155,19 +157,19 @@ class Controller:
         self._progress = Progress()
         self._workers = Workers(self.queue, self._progress, self._work)
         self._overdue = OverdueParents(self.queue, self._revoke_queued)
-        self._draining: dict[int, Callable[[str], bool]] = {}
-        self._halts: Counter[str] = Counter()  # consecutive reconciles that ended before the status was written
+        self._draining: dict[int, Callable[[str], bool]] = {}  # by shard: whether a UID belongs to it
+        self._aborted: Counter[str] = Counter()  # consecutive reconciles that ended before the status was written
 
     async def start(self) -> None:
         """Wait until the cache is filled, then start the workers and the background tasks."""
         await self.informers.start()
         self.triggers.resync()
 
-        lines = [*self.settings.families] + [TENANTS, PERMITS] * TENANT_WORKERS
-        lines *= self.settings.workers
-        lines += [URGENT] * URGENT_WORKERS
-        for line in lines:
-            self._workers.add(line)
+        subqueues = [*self.settings.families] + [TENANTS, PERMITS] * TENANT_WORKERS
+        subqueues *= self.settings.workers
+        subqueues += [URGENT] * URGENT_WORKERS
+        for subqueue in subqueues:
+            self._workers.add(subqueue)
         work = [self._workers.supervise(), self.queue.review(), self._overdue.run(), *(task() for task in self.extensions.tasks)]
         self._tasks.extend(map(asyncio.create_task, work))
 
@@ -184,7 +186,7 @@ class Controller:
 
     def gained(self, belongs: Callable[[str], bool] = lambda _uid: True) -> None:
         """Queue the objects of a shard that this replica has acquired."""
-        self.informers.hurry()
+        self.informers.retry_failed()
         self.informers.repair_policies()  # the previous holder may be an older version, which has restored its own policies
         self.triggers.resync(belongs)
 
@@ -212,9 +214,9 @@ class Controller:
 
     async def idle(self) -> None:
         """Wait until the queue is empty. Delayed requeues may remain."""
-        await self.queue.still()
+        await self.queue.wait_until_idle()
 
-    def _line(self, uid: str) -> str:
+    def _subqueue(self, uid: str) -> str:
         parent = self.cache.parents.get(uid)
         if parent is None:
             return min(self.settings.families)  # the parent is deleted: any worker can discard its state
@@ -230,16 +232,17 @@ class Controller:
         return "" if parent is None else tenant_of(parent, self.cache.tenancy)
 
     def _turn(self, uid: str) -> Turn:
+        """The tenant whose share of the connections and the memory a reconcile uses."""
         parent = self.cache.parents.get(uid)
-        if parent is None or not self._leads(parent):
+        if parent is None or not self._is_responsible_for(parent):
             return Turn(uid)
         tenant = self._tenant(uid) or uid
         is_permit = parent.traits.temporary
         return Turn(f"{PERMITS} of {tenant}" if is_permit else tenant, is_permit, self.observer.usage(parent))
 
-    async def _work(self, line: str, uid: str, work: Work) -> None:
-        client.URGENT.set(line == URGENT)
-        client.GRANTING.set(line == PERMITS)
+    async def _work(self, subqueue: str, uid: str, work: Work) -> None:
+        client.URGENT.set(subqueue == URGENT)
+        client.GRANTING.set(subqueue == PERMITS)
         try:
             TURN.set(self._turn(uid))
             await self._overdue.ended(uid.__eq__)
@@ -253,21 +256,27 @@ class Controller:
         finally:
             self.scheduler.limit.release(uid)
             self.scheduler.memory.release(TURN.get())
-            self._pack_state(uid)
+            self._index_and_pack(uid)
             self.queue.done(uid)
 
     async def _revoke_queued(self, uid: str) -> None:
+        """Run the early revocation for a parent that has waited too long in the queue."""
         parent = self.cache.parents.get(uid)
-        if parent is None or not parent.traits.has_groups or not parent.status.get("size") or not self._leads(parent):
+        if (
+            parent is None
+            or not parent.traits.has_groups
+            or not parent.status.get("size")
+            or not self._is_responsible_for(parent)
+        ):
             return
         with self.elector.writing(uid):
             state = await self._state(unpacked(parent), self.extensions.reconcilers[parent.kind])
             if has_bindings(state):
                 await self._watch_targets(state)
                 await revoke_early_without_saving(self.ctx, state)
-        self._pack_state(uid)
+        self._index_and_pack(uid)
 
-    def _pack_state(self, uid: str) -> None:
+    def _index_and_pack(self, uid: str) -> None:
         """Mark the parent's state for indexing by the triggers, and compress it."""
         if (state := self.states.get(uid)) is not None:
             self.states.changed.add(uid)
@@ -278,7 +287,7 @@ class Controller:
         standby = self.extensions.standby
         if standby is None:
             return
-        elsewhere = parent is not None and self._serves(parent) and not self._leads(parent)
+        elsewhere = parent is not None and self._serves_kind_of(parent) and not self._is_responsible_for(parent)
         if (seconds := await standby(self.ctx, uid, parent if elsewhere else None)) is not None:
             self.queue.later(uid, None, seconds)
 
@@ -290,20 +299,20 @@ class Controller:
             self._retry_later(uid, problem)
             parent = self.cache.parents.get(uid)
             state = self.states.get(uid)
-            if isinstance(problem, Stale) or parent is None or not self._leads(parent):
+            if isinstance(problem, Stale) or parent is None or not self._is_responsible_for(parent):
                 return
 
-            self._halts[uid] += 1
-            if not isinstance(problem, Unavailable) or self._halts[uid] > SILENT_ATTEMPTS:
+            self._aborted[uid] += 1
+            if not isinstance(problem, Unavailable) or self._aborted[uid] > SILENT_ATTEMPTS:
                 await report_aborted(self.ctx, state.parent if state is not None else parent, state, problem)
         else:
-            self._halts.pop(uid, None)
+            self._aborted.pop(uid, None)
 
     def _retry_later(self, uid: str, problem: Problem) -> None:
         """Retry the whole parent after a back-off, because its inventory could not be loaded or saved."""
         state = self.states.get(uid)
         failures = state.retries.failed(WHOLE) if state is not None else 0
-        delay = retry_delay(problem, max(failures, self._halts[uid]))
+        delay = retry_delay(problem, max(failures, self._aborted[uid]))
         if isinstance(problem, Stale) and not isinstance(problem, Gone):  # a deleted parent may still need its state
             self._drop(uid)
         self.queue.later(uid, None, delay if delay is not None else FAILURE_DELAY)
@@ -314,32 +323,34 @@ class Controller:
 
     async def _reconcile(self, uid: str, work: Work) -> None:
         parent = self.cache.parents.get(uid)
-        known = self.states.get(uid)
-        if known is not None and known.deleted_without_finalizer is not None:
-            prune = self.extensions.pruners.get(known.parent.kind, prune_all)
-            await prune_without_finalizer(self.ctx, known, known.deleted_without_finalizer, prune)
+        earlier_state = self.states.get(uid)
+        if earlier_state is not None and earlier_state.deleted_without_finalizer is not None:
+            prune = self.extensions.pruners.get(earlier_state.parent.kind, prune_all)
+            await prune_without_finalizer(self.ctx, earlier_state, earlier_state.deleted_without_finalizer, prune)
             self._drop(uid)
             return
 
-        reconciler = self.extensions.reconcilers.get(parent.kind) if parent is not None and self._leads(parent) else None
+        reconciler = (
+            self.extensions.reconcilers.get(parent.kind) if parent is not None and self._is_responsible_for(parent) else None
+        )
         if parent is None or reconciler is None:
             self._drop(uid)
             return
 
         started = monotonic()
         parent = unpacked(parent)
-        outdated = known is not None and older(parent.resource_version, known.parent.resource_version)
+        outdated = earlier_state is not None and older(parent.resource_version, earlier_state.parent.resource_version)
         if lacks_finalizer(parent) and not outdated:  # first of all, because the inventory may be unreadable
             parent = await patch_finalizer(self.cluster, parent, present=True)
 
         state = await self._state(parent, reconciler)
-        joined = find_joined(self.ctx, state) if known is None and is_ready(state.parent) else frozenset()
-        if joined and state.inventory.layout.shards:  # a small parent is planned at once
-            await apply_joined(self.ctx, state, joined)
+        new_units = find_joined(self.ctx, state) if earlier_state is None and is_ready(state.parent) else frozenset()
+        if new_units and state.inventory.layout.shards:  # a small parent is planned at once
+            await apply_joined(self.ctx, state, new_units)
             self.queue.add(uid)  # behind the other parents, which may lack targets too
             return
         await self._watch_targets(state)
-        if known is None and not joined and self._can_wait(state, work):
+        if earlier_state is None and not new_units and self._can_wait(state, work):
             self.queue.add(uid)
             return
 
@@ -352,7 +363,7 @@ class Controller:
             self._requeue(state, result, started, whole=work.whole)
 
     def _can_wait(self, state: ParentState, work: Work) -> bool:
-        """Whether a newly loaded parent looks unchanged. If so, it is requeued, so that drifted parents are repaired first."""
+        """Whether a newly loaded parent looks unchanged while others wait. It is then requeued behind them."""
         parent = state.parent
         has_backlog = len(self.queue) > self.settings.workers
         if not has_backlog or work.units:
@@ -361,12 +372,13 @@ class Controller:
             return False
         return len(state.records) <= INLINE and not any(self.index.differing(state.records, parent.manager))
 
-    def _serves(self, parent: Parent) -> bool:
+    def _serves_kind_of(self, parent: Parent) -> bool:
         return self.settings.kinds is None or parent.kind in self.settings.kinds
 
-    def _leads(self, parent: Parent) -> bool:
-        leaving = any(belongs(parent.uid) for belongs in self._draining.values())
-        return self._serves(parent) and not leaving and self.elector.holds(parent.uid)
+    def _is_responsible_for(self, parent: Parent) -> bool:
+        """Whether this replica serves the kind and has the shard of a parent, and is not about to release that shard."""
+        is_draining = any(belongs(parent.uid) for belongs in self._draining.values())
+        return self._serves_kind_of(parent) and not is_draining and self.elector.holds(parent.uid)
 
     async def _state(self, parent: Parent, reconciler: Reconciler) -> ParentState:
         """The state of a parent. The first call loads the inventory."""
@@ -413,7 +425,7 @@ class Controller:
 
     def _drop(self, uid: str) -> None:
         state = self.states.pop(uid, None)
-        self._halts.pop(uid, None)
+        self._aborted.pop(uid, None)
         self.queue.forget(uid)
         self.informers.forget(uid)
         if state is not None:
@@ -422,7 +434,7 @@ class Controller:
 
 
 def _has_new_transition(known: Parent, parent: Parent) -> bool:
-    """Whether a user has written the status of a gated parent. The inventory must then be loaded again before it is saved."""
+    """Whether a user has written the status of a permit. The inventory must then be loaded again before it is saved."""
     return (
         parent.traits.signed_status and older(known.resource_version, parent.resource_version) and known.status != parent.status
     )

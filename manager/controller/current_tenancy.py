@@ -21,18 +21,19 @@ PAUSES = (0.0, 0.02, 0.05, 0.1, 0.25, 0.5)
 """Seconds to wait before each check of whether the watches have delivered a list."""
 
 Found = dict[str, Manifest | None]
+"""The live objects by name. None stands for one that does not exist."""
 
 
 async def current_tenancy(reader: ClusterReader, cache: Cache, names: Set[str] | None, *, all_tenants: bool) -> Tenancy:
     """The cached tenancy, with the current version of these namespaces and their Tenants. Raises the problems of reading."""
     namespaces = await _read(reader, NAMESPACES, names, cache.namespaces, cached_namespace)
-    has_moved = _differs(cache.namespaces, namespaces, relevant_fields)
+    namespaces_differ = _differs(cache.namespaces, namespaces, relevant_fields)
 
     owner = cache.tenancy.owner
-    owners = None if all_tenants or has_moved or names is None else {owner[name] for name in owner.keys() & names}
+    owners = None if all_tenants or namespaces_differ or names is None else {owner[name] for name in owner.keys() & names}
     of_capsule = cache.tenant_source is TenantSource.CAPSULE
     tenants = await _read_tenants(reader, cache, owners)
-    if not has_moved and not _differs(cache.tenants, tenants, _version if of_capsule else relevant_fields):
+    if not namespaces_differ and not _differs(cache.tenants, tenants, _version if of_capsule else relevant_fields):
         return cache.tenancy
 
     corrected = Cache(
@@ -49,14 +50,14 @@ class TenancyBarrier:
     """Lets the requests that wait at the same time share one `await_tenancy`, which lists all namespaces."""
 
     def __init__(self) -> None:
-        self._turn = asyncio.Lock()
-        self._started = 0
-        self._passed = 0
+        self._lock = asyncio.Lock()
+        self._started = 0  # the number of waits that have started
+        self._passed = 0  # the number of the last one that has succeeded
 
     async def wait(self, reader: ClusterReader, cache: Cache) -> None:
         """Like `await_tenancy`. A list that began before this call may lack a change, and does not count."""
         earlier = self._started
-        async with self._turn:
+        async with self._lock:
             if self._passed <= earlier:
                 self._started += 1
                 await await_tenancy(reader, cache)
@@ -100,17 +101,17 @@ async def _read(
     resource: Resource,
     names: Set[str] | None,
     cached: Mapping[str, Manifest],
-    form: Callable[[Manifest], Manifest],
+    as_cached: Callable[[Manifest], Manifest],
 ) -> Found:
     metadata = resource == NAMESPACES
     found: Found = dict.fromkeys(cached if names is None else names)
     try:
         if names is not None and len(names) <= FEW:
             items = await gathered(reader.get(resource, "", name, metadata=metadata) for name in sorted(names))
-            return found | {item["metadata"]["name"]: form(item) for item in items if item}
+            return found | {item["metadata"]["name"]: as_cached(item) for item in items if item}
         async for item in listed(reader, resource, "", "", None, metadata=metadata):
             if names is None or item["metadata"]["name"] in names:
-                found[item["metadata"]["name"]] = form(item)
+                found[item["metadata"]["name"]] = as_cached(item)
     except Gone:  # the CRD of the Tenants is deleted, so none can select anything
         return {}
     return found

@@ -121,7 +121,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         self.changed(key)
         self._queue_prune_role(key)
         if key == root_binding(key) and grantee in self._cache.roles_by_parent:
-            self._queue.follow(grantee)
+            self._queue.add_rate_limited(grantee)
 
     def _note_need(self, key: Key, grantee: Key, *, is_needed: bool) -> None:
         """Let the parent report the old prune roles that stay for its targets."""
@@ -144,7 +144,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
                 self.changed(key)
         elif grantee in self._cache.roles_by_parent:
             self._checks.expire_read(grantee)
-            self._queue.follow(grantee)
+            self._queue.add_rate_limited(grantee)
 
     async def _reconcile(self, key: Key) -> None:
         await asyncio.sleep(0)  # most reconciles send no request, so a long queue would block the event loop

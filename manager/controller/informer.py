@@ -28,20 +28,20 @@ class Informer:
     """One running watch. `synced` is set after the first list, or when that list is refused and the watch is not `core`."""
 
     task: "asyncio.Task[None]"
-    again: asyncio.Event
+    again: asyncio.Event  # setting it ends the delay before the next attempt
     synced: asyncio.Event = field(default_factory=asyncio.Event)
     refused: bool = False
     down: bool = False
     core: bool = False  # the controller cannot work without it
     outage: Outage = field(default_factory=Outage)
     problem: Problem | None = None  # the last failure
-    distrust: asyncio.TimerHandle | None = None
+    lost_timer: asyncio.TimerHandle | None = None  # calls `StateHandler.lost` if the watch stays down
     changed: float = -inf  # when it last delivered an object
     plural: str = ""
     retried: float = -inf  # when `retry` last ended its delay
 
     def retry(self, now: float) -> None:
-        """End the delay of a refused watch. Its back-off then starts again, and so covers the calls that are ignored."""
+        """End the delay of a refused watch, at most every `RETRY_INTERVAL`. The back-off then starts again with short delays."""
         if now - self.retried >= RETRY_INTERVAL:
             self.retried = now
             self.again.set()
@@ -76,11 +76,11 @@ class StateHandler:
         if stream.refused and self.lost is not None:
             self.lost()
 
-        if stream.distrust is not None:
-            stream.distrust.cancel()
+        if stream.lost_timer is not None:
+            stream.lost_timer.cancel()
         if state is WatchState.UNAVAILABLE and self.lost is not None:
             delay = DISTRUST_DELAY - stream.outage.seconds(monotonic())
-            stream.distrust = asyncio.get_running_loop().call_later(delay, self.lost)
+            stream.lost_timer = asyncio.get_running_loop().call_later(delay, self.lost)
 
         if state is WatchState.UNAVAILABLE:
             self.failed()

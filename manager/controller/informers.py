@@ -93,55 +93,57 @@ class Informers:
         self._cache = cache
         self._index = index
         self._triggers = triggers
-        self._sources = SourceWatches(triggers, self._follow, self._end, sources_bound)
-        self._waits = WaitWatches(triggers.queue, self._follow, self._end, waits_bound)
+        self._sources = SourceWatches(triggers, self._watch, self._end, sources_bound)
+        self._waits = WaitWatches(triggers.queue, self._watch, self._end, waits_bound)
         self._policies = PolicyRepair(keep_policies)
         self._interrupted = interrupted
         self._streams: dict[Hashable, Informer] = {}
         self._unconfirmed: set[str] = set()
         self.on_rewound: Callable[[str], None] = lambda _plural: None  # called if a list shows that etcd was restored
 
-        self._namespaces: set[str] = set()
-        self._tenants: set[str] = set()
+        self._changed_namespaces: set[str] = set()
+        self._changed_tenants: set[str] = set()
         self._tenancy_before = cache.tenancy
-        self._settling: asyncio.TimerHandle | None = None
+        self._flush_timer: asyncio.TimerHandle | None = None
         self._rediscovery_timer: asyncio.TimerHandle | None = None
         self._generations: dict[str, int] = {}  # the generation of each CRD
-        self._edits: dict[str, asyncio.TimerHandle] = {}
+        self._crd_edit_timers: dict[str, asyncio.TimerHandle] = {}
         self._started = False
-        self._capsule = cache.tenant_source is TenantSource.CAPSULE
-        self._tenants_unlisted = why_unknown(None)
-        self._tenants_unserved = ""
+        self._uses_capsule = cache.tenant_source is TenantSource.CAPSULE
+        self._tenants_unlisted = why_unknown(None)  # why Capsule's Tenants cannot be listed, or ""
+        self._tenants_unserved = ""  # the same, if their CRD is deleted
 
     async def start(self) -> None:
         """Watch Copyhold's kinds and namespaces, and wait until they are listed."""
         served = [
-            self._watch_own_kind(kind) for kind in kinds(self._families) if kind.status and not (self._capsule and kind == TENANT)
+            self._watch_own_kind(kind)
+            for kind in kinds(self._families)
+            if kind.status and not (self._uses_capsule and kind == TENANT)
         ]
         others = [self._watch_disabled_kind(kind) for kind in parents(EVERY - self._families)]
         streams = [
             *served,
             *others,
-            self._follow("namespaces", NAMESPACES, self._namespace, metadata=True, core=True, atomic=True),
+            self._watch("namespaces", NAMESPACES, self._namespace, metadata=True, core=True, atomic=True),
         ]
-        crds = self._follow("crds", CRDS, self._crd, metadata=True)
+        crds = self._watch("crds", CRDS, self._crd, metadata=True)
         if self._policies.enabled:
             for name, resource in (("policies", POLICIES), ("bindings", BINDINGS)):
-                self._follow(name, resource, self.repair_policies, metadata=True, labels="app.kubernetes.io/managed-by=copyhold")
-        if self._capsule:
-            await self._capsule_tenants(crds)
+                self._watch(name, resource, self.repair_policies, metadata=True, labels="app.kubernetes.io/managed-by=copyhold")
+        if self._uses_capsule:
+            await self._watch_capsule_tenants(crds)
 
         await asyncio.gather(*(stream.synced.wait() for stream in streams))
         # The caller queues every object now, so the first lists need not trigger anything.
-        self._namespaces = set()
-        self._tenants = set()
+        self._changed_namespaces = set()
+        self._changed_tenants = set()
         self._tenancy_before = self._cache.tenancy
         self._started = True
 
     async def stop(self) -> None:
         """End all watches."""
-        distrusts = (stream.distrust for stream in self._streams.values())
-        for timer in (self._settling, self._rediscovery_timer, *self._edits.values(), *distrusts):
+        lost_timers = (stream.lost_timer for stream in self._streams.values())
+        for timer in (self._flush_timer, self._rediscovery_timer, *self._crd_edit_timers.values(), *lost_timers):
             if timer is not None:
                 timer.cancel()
 
@@ -177,7 +179,7 @@ class Informers:
         """One line for each watch whose task has ended."""
         return ended(stream.task for stream in tuple(self._streams.values()))
 
-    def hurry(self) -> None:
+    def retry_failed(self) -> None:
         """End the back-off of all failed watches. Call it when the API server responds again."""
         for stream in self._streams.values():
             if stream.down:
@@ -205,7 +207,7 @@ class Informers:
             if stream.core and (down := stream.outage.seconds(now)) > seconds
         ]
 
-    def _follow(
+    def _watch(
         self,
         name: Hashable,
         resource: Resource,
@@ -223,6 +225,10 @@ class Informers:
         core: bool = False,
         atomic: bool = False,
     ) -> Informer:
+        """Start a watch, unless one with this `name` is running. The controller is ready once those with a `str` name are listed.
+
+        `Informer` describes `core`, `StateHandler` the callbacks and `optional`, and `follow` the other options.
+        """
         known = self._streams.get(name)
         if known is not None:
             return known
@@ -265,7 +271,7 @@ class Informers:
             on_rewound=on_rewound,
             on_confirmed=on_confirmed if core else None,
         )
-        # A watch serves all tenants, so it must not inherit the turn of the reconcile that starts it.
+        # A watch serves all tenants, so its requests must not count towards the reconcile that starts it.
         task: asyncio.Task[None] = asyncio.create_task(coroutine, name=f"watch {resource.plural}", context=Context())
         stream = Informer(task, again, core=core, plural=resource.plural)
         changes.stream = stream
@@ -280,19 +286,19 @@ class Informers:
     # Copyhold's kinds.
 
     def _watch_own_kind(self, kind: Kind) -> Informer:
-        return self._follow(kind.crd_name, resource_of(kind), self._handlers.handler(kind), core=True, atomic=not kind.is_parent)
+        return self._watch(kind.crd_name, resource_of(kind), self._handlers.handler(kind), core=True, atomic=not kind.is_parent)
 
     def _watch_disabled_kind(self, kind: Kind) -> Informer:
         """Watch the parents of a disabled API group, so that their targets are not treated as orphans."""
-        return self._follow(kind.crd_name, resource_of(kind), self._handlers.disabled_parent, metadata=True, optional=True)
+        return self._watch(kind.crd_name, resource_of(kind), self._handlers.disabled_parent, metadata=True, optional=True)
 
     def _tenant(self, name: str) -> None:
-        self._tenants.add(name)
+        self._changed_tenants.add(name)
         self._schedule_flush()
 
     # Capsule's Tenants.
 
-    async def _capsule_tenants(self, crds: Informer) -> None:
+    async def _watch_capsule_tenants(self, crds: Informer) -> None:
         """Watch Capsule's Tenants. The controller starts and stays healthy without them, so this is not a core watch."""
 
         def note(*, listed: bool) -> None:
@@ -308,7 +314,7 @@ class Informers:
         handler = self._handlers.handler(TENANT)
         seen = partial(note, listed=True)
         lost = partial(note, listed=False)
-        stream = self._follow(CAPSULE_TENANTS, CAPSULE_TENANTS, handler, seen=seen, lost=lost, failed=failed, atomic=True)
+        stream = self._watch(CAPSULE_TENANTS, CAPSULE_TENANTS, handler, seen=seen, lost=lost, failed=failed, atomic=True)
         with suppress(TimeoutError):  # the parents report that the tenants are unknown
             async with asyncio.timeout(SYNC_TIMEOUT):
                 await stream.synced.wait()
@@ -330,22 +336,22 @@ class Informers:
 
         changed = event.type == "DELETED" or before is None or relevant_fields(before) != relevant_fields(event.object)
         if changed:
-            self._namespaces.add(name)
+            self._changed_namespaces.add(name)
             self._schedule_flush()
             if name in self._triggers.reserved and terminating(event.object):
                 self.repair_policies()  # some policies must now be deleted with this namespace
 
     def _schedule_flush(self) -> None:
-        if self._started and self._settling is None:
-            self._settling = asyncio.get_running_loop().call_later(BATCH_DELAY, self._flush)
+        if self._started and self._flush_timer is None:
+            self._flush_timer = asyncio.get_running_loop().call_later(BATCH_DELAY, self._flush)
 
     def _flush(self) -> None:
         """Process a batch of namespace and Tenant changes."""
-        self._settling = None
-        namespaces = self._namespaces
-        self._namespaces = set()
-        tenants = self._tenants
-        self._tenants = set()
+        self._flush_timer = None
+        namespaces = self._changed_namespaces
+        self._changed_namespaces = set()
+        tenants = self._changed_tenants
+        self._changed_tenants = set()
         before = self._tenancy_before
         self._tenancy_before = self._cache.tenancy
 
@@ -370,11 +376,11 @@ class Informers:
 
     def begin(self, resources: Iterable[Resource]) -> list[Informer]:
         """Start watching these kinds of targets."""
-        return [self._target(resource) for resource in resources]
+        return [self._watch_targets(resource) for resource in resources]
 
-    def _target(self, resource: Resource) -> Informer:
+    def _watch_targets(self, resource: Resource) -> Informer:
         watch = TargetWatch(resource, self._index, self._triggers, self.refused)
-        return self._follow(
+        return self._watch(
             ("target", resource.group, resource.kind),
             resource,
             watch.handle,
@@ -397,7 +403,7 @@ class Informers:
 
     def accounts(self, changed: Callable[[Event], None], listed: Callable[[], None]) -> None:
         """Watch all ServiceAccounts, unless that watch runs already. Readiness of the controller does not depend on it."""
-        self._follow(SERVICE_ACCOUNTS, SERVICE_ACCOUNTS, changed, metadata=True, seen=listed)
+        self._watch(SERVICE_ACCOUNTS, SERVICE_ACCOUNTS, changed, metadata=True, seen=listed)
 
     def generated_roles(self, changed: Callable[[str, Event], None]) -> None:
         """Watch all roles and bindings, because no selector matches all generated ones. `changed` also receives the kind."""
@@ -410,7 +416,7 @@ class Informers:
                     self._streams[name].retry(monotonic())
 
         for kind, resource in RBAC_RESOURCES.items():
-            self._follow(("generated", kind), resource, partial(handle, kind), metadata=True)
+            self._watch(("generated", kind), resource, partial(handle, kind), metadata=True)
 
     # Unmanaged objects.
 
@@ -428,13 +434,13 @@ class Informers:
     def _crd(self, event: Event) -> None:
         if self._started and event.object["metadata"]["name"].endswith(f".{TENANT.group}"):
             self.repair_policies()  # the policies have owner references to the CRDs
-        if self._capsule and event.object["metadata"]["name"] == CAPSULE_CRD:
+        if self._uses_capsule and event.object["metadata"]["name"] == CAPSULE_CRD:
             # The API server deletes every Tenant before it stops serving the kind. That must not prune their targets.
             removed = event.type == "DELETED" or terminating(event.object)
             self._tenants_unserved = why_unknown(Gone(CAPSULE_CRD, what="kind")) if removed else ""
             self._note_unknown()
 
-        self._cluster.doubt()
+        self._cluster.doubt()  # the cached discovery is outdated
         for stream in self._streams.values():
             if stream.refused or not stream.synced.is_set():
                 stream.again.set()
@@ -452,14 +458,14 @@ class Informers:
         generation = event.object["metadata"].get("generation", 0)
 
         def report() -> None:
-            del self._edits[name]
+            del self._crd_edit_timers[name]
             self._cluster.doubt()
             self._triggers.kind_edited(name)
 
         if self._generations.pop(name, generation) != generation:
-            if name in self._edits:
-                self._edits[name].cancel()
-            self._edits[name] = asyncio.get_running_loop().call_later(REFRESH_INTERVAL + 1, report)
+            if name in self._crd_edit_timers:
+                self._crd_edit_timers[name].cancel()
+            self._crd_edit_timers[name] = asyncio.get_running_loop().call_later(REFRESH_INTERVAL + 1, report)
         if event.type != "DELETED":
             self._generations[name] = generation
 

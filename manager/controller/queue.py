@@ -16,6 +16,7 @@ from policy.plan.writing.backoff import follow
 K = TypeVar("K", bound=Hashable)
 
 SWEEP_PERIOD = 60.0
+"""Seconds between two removals of the rate limits that have passed."""
 REVIEW_PERIOD = 0.5
 """Seconds between two checks of whether a waiting key belongs in another subqueue."""
 
@@ -47,7 +48,7 @@ class _Rotation(Generic[K]):
     def __init__(self) -> None:
         self.keys: OrderedDict[K, None] = OrderedDict()
         self.with_units: OrderedDict[K, None] = OrderedDict()
-        self._skipped = False
+        self._preferred_units = False
 
     def add(self, key: K, *, has_units: bool) -> None:
         self.keys[key] = None
@@ -55,8 +56,8 @@ class _Rotation(Generic[K]):
             self.with_units[key] = None
 
     def pop(self, is_eligible: Callable[[K], bool] = lambda _key: True) -> K:
-        self._skipped = not self._skipped and any(map(is_eligible, self.with_units))
-        self.remove(key := next(filter(is_eligible, self.with_units if self._skipped else self.keys)))
+        self._preferred_units = not self._preferred_units and any(map(is_eligible, self.with_units))
+        self.remove(key := next(filter(is_eligible, self.with_units if self._preferred_units else self.keys)))
         return key
 
     def remove(self, key: K) -> None:
@@ -64,14 +65,14 @@ class _Rotation(Generic[K]):
         self.with_units.pop(key, None)
 
 
-class _Line(Generic[K]):
-    """A subqueue, in which tenants take turns. The keys of the tenant "" may have all workers."""
+class _Subqueue(Generic[K]):
+    """A subqueue, in which tenants take turns. A key with the tenant "" belongs to no tenant, and may use any worker."""
 
     def __init__(self) -> None:
         self.keys: dict[K, str] = {}  # the tenant of each waiting key
         self.running: dict[K, str] = {}
         self.idle = 0  # the workers that wait for a key
-        self.wake = asyncio.Event()
+        self.has_work = asyncio.Event()
         self._tenants: _Rotation[str] = _Rotation()
         self._by_tenant: defaultdict[str, _Rotation[K]] = defaultdict(_Rotation)
 
@@ -79,7 +80,7 @@ class _Line(Generic[K]):
         tenant = self.keys.setdefault(key, tenant)
         self._by_tenant[tenant].add(key, has_units=has_units)
         self._tenants.add(tenant, has_units=has_units)
-        self.wake.set()
+        self.has_work.set()
 
     def can_start(self) -> bool:
         return any(map(self._is_eligible, self._tenants.keys))
@@ -109,17 +110,17 @@ class _Line(Generic[K]):
 class Queue(Generic[K]):
     """A queue in which only one worker has a key at a time. Work that arrives for that key is kept for later.
 
-    `line` assigns each key to a subqueue. Each subqueue has its own workers, so it never waits for another one.
+    The function `line` names the subqueue of a key. Each subqueue has its own workers, so it never waits for another one.
     """
 
     def __init__(self, line: Callable[[K], Hashable] = lambda _key: "", tenant: Callable[[K], str] = lambda _key: "") -> None:
-        self._line = line
+        self._subqueue_of = line
         self._tenant = tenant
         self._work: dict[K, Work] = {}
-        self._lines: defaultdict[Hashable, _Line[K]] = defaultdict(_Line)
+        self._subqueues: defaultdict[Hashable, _Subqueue[K]] = defaultdict(_Subqueue)
         self._running: set[K] = set()
         self._timers: dict[tuple[K, str | None], _Timer] = {}
-        self._marks: dict[tuple[K, str | None], float] = {}
+        self._rate_limits: dict[tuple[K, str | None], float] = {}  # the state of `backoff.follow`
         self._delayed: dict[K, set[str | None]] = {}  # the units that may have a timer or a rate limit
         self._next_sweep = 0.0
         self._idle = asyncio.Event()
@@ -139,13 +140,13 @@ class Queue(Generic[K]):
         latest = monotonic() - seconds
         return [key for key, work in self._work.items() if work.since <= latest and key not in self._running]
 
-    def is_busy(self, line: Hashable) -> bool:
-        """Whether a subqueue has no worker for another tenant."""
-        return not self._lines[line].idle
+    def is_busy(self, subqueue: Hashable) -> bool:
+        """Whether all workers of a subqueue are busy."""
+        return not self._subqueues[subqueue].idle
 
     def has_backlog(self, key: K) -> bool:
         """Whether any key waits in the subqueue of this one."""
-        return bool(self._lines[self._line(key)].keys)
+        return bool(self._subqueues[self._subqueue_of(key)].keys)
 
     def is_waiting(self, key: K) -> bool:
         """Whether a key has work, and no worker."""
@@ -167,21 +168,23 @@ class Queue(Generic[K]):
 
     def _enqueue(self, key: K) -> None:
         """Append a key to its subqueue. A key that already waits in that subqueue keeps its position."""
-        line = self._lines[self._line(key)]
-        if key not in line.keys:
+        subqueue = self._subqueues[self._subqueue_of(key)]
+        if key not in subqueue.keys:
             self._dequeue(key)
-        line.add(key, self._tenant(key), has_units=bool(self._work[key].units or self._work[key].parts))
+        subqueue.add(key, self._tenant(key), has_units=bool(self._work[key].units or self._work[key].parts))
 
     async def review(self) -> None:
         """Periodically move waiting keys to their current subqueue. A permit can expire while it waits behind slow parents."""
         while True:
             await asyncio.sleep(REVIEW_PERIOD)
-            for key in [key for name, line in self._lines.items() for key in line.keys if self._line(key) != name]:
+            for key in [
+                key for name, subqueue in self._subqueues.items() for key in subqueue.keys if self._subqueue_of(key) != name
+            ]:
                 self._enqueue(key)
 
     def _dequeue(self, key: K) -> None:
-        for line in self._lines.values():
-            line.remove(key)
+        for subqueue in self._subqueues.values():
+            subqueue.remove(key)
 
     def later(self, key: K, unit: str | None, seconds: float) -> None:
         """Queue a unit after a delay. An earlier requeue of the same unit wins."""
@@ -195,39 +198,39 @@ class Queue(Generic[K]):
         self._delayed.setdefault(key, set()).add(unit)
         self._timers[key, unit] = _Timer(due, loop.call_at(due, self._due, key, unit))
 
-    def follow(self, key: K, unit: str | None = None) -> None:
+    def add_rate_limited(self, key: K, unit: str | None = None) -> None:
         """Like `add`, but rate-limited, for a source that may change constantly."""
-        owed = self._work.get(key)
-        if owed is not None and (owed.whole or unit in owed.units or unit in owed.parts):
+        queued = self._work.get(key)
+        if queued is not None and (queued.whole or unit in queued.units or unit in queued.parts):
             return
         now = asyncio.get_running_loop().time()
-        self._drop_marks(now)
+        self._drop_rate_limits(now)
         self._delayed.setdefault(key, set()).add(unit)
-        self._marks[key, unit], seconds = follow(self._marks.get((key, unit), 0.0), now)
+        self._rate_limits[key, unit], seconds = follow(self._rate_limits.get((key, unit), 0.0), now)
         if seconds:
             self.later(key, unit, seconds)
         else:
             self.add(key, None if unit is None else (unit,))
 
-    def _drop_marks(self, now: float) -> None:
+    def _drop_rate_limits(self, now: float) -> None:
         """Drop the rate limits that have passed. Otherwise each deleted item and namespace would leave one behind."""
         if now < self._next_sweep:
             return
         self._next_sweep = now + SWEEP_PERIOD
-        for key, unit in [name for name, mark in self._marks.items() if mark < now and name not in self._timers]:
-            del self._marks[key, unit]
+        for key, unit in [name for name, until in self._rate_limits.items() if until < now and name not in self._timers]:
+            del self._rate_limits[key, unit]
             self._delayed[key].discard(unit)
 
     def _due(self, key: K, unit: str | None) -> None:
         self._timers.pop((key, unit), None)
-        if (key, unit) not in self._marks:
+        if (key, unit) not in self._rate_limits:
             self._delayed[key].discard(unit)
         self.add(key, None if unit is None else (unit,))
 
     def forget(self, key: K) -> None:
         """Drop the pending and delayed work of a key."""
         for unit in self._delayed.pop(key, ()):
-            self._marks.pop((key, unit), None)
+            self._rate_limits.pop((key, unit), None)
             if timer := self._timers.pop((key, unit), None):
                 timer.handle.cancel()
         self._work.pop(key, None)
@@ -236,12 +239,12 @@ class Queue(Generic[K]):
 
     async def take(self, line: Hashable = "") -> tuple[K, Work]:
         """Wait for the next key of a subqueue. The caller must call `done` with it."""
-        waiting = self._lines[line]
+        waiting = self._subqueues[line]
         waiting.idle += 1
         try:
             while not waiting.can_start():
-                waiting.wake.clear()
-                await waiting.wake.wait()
+                waiting.has_work.clear()
+                await waiting.has_work.wait()
             key = waiting.pop()
         finally:
             waiting.idle -= 1
@@ -262,9 +265,9 @@ class Queue(Generic[K]):
     def done(self, key: K) -> None:
         """Release a key, and queue the work that arrived for it in the meantime."""
         self._running.discard(key)
-        for line in self._lines.values():
-            if line.running.pop(key, None) and line.keys:
-                line.wake.set()
+        for subqueue in self._subqueues.values():
+            if subqueue.running.pop(key, None) and subqueue.keys:
+                subqueue.has_work.set()
         for waiter in self._waiting:
             if not waiter.done():
                 waiter.set_result(None)
@@ -284,7 +287,7 @@ class Queue(Generic[K]):
             self._waiting.append(waiter)
             await waiter
 
-    async def still(self) -> None:
+    async def wait_until_idle(self) -> None:
         """Wait until nothing is queued or running. Delayed requeues may remain."""
         await self._idle.wait()
 

@@ -33,7 +33,7 @@ class SourceChange(NamedTuple):
 
 
 class SourceMatches:
-    """The cost of an event depends on the labels of its object, and not on the number of sources."""
+    """The sources of one watch. The cost of an event depends on the labels of its object, and not on the number of sources."""
 
     def __init__(self, query: Source) -> None:
         self.sources: dict[Source, Selector] = {}
@@ -62,7 +62,7 @@ class SourceMatches:
         try:
             return selectors.parse(source.selector)
         except StatusError:  # the read has failed too, and the parent reports that
-            return Selector.of({"": ""})
+            return Selector.of({"": ""})  # it matches nothing
 
     def remove(self, source: Source) -> None:
         """Stop serving a source."""
@@ -81,26 +81,26 @@ class SourceMatches:
         """Record an event."""
         metadata = event.object["metadata"]
         namespace = metadata.get("namespace", "")
-        place = f"{namespace}/{metadata['name']}"
+        object_name = f"{namespace}/{metadata['name']}"
         labels = labels_of(event.object)
-        before = orjson.loads(self._labels.pop(place, "{}"))
+        before = orjson.loads(self._labels.pop(object_name, "{}"))
         if labels and event.type != "DELETED":
-            self._labels[place] = orjson.dumps(labels).decode()
+            self._labels[object_name] = orjson.dumps(labels).decode()
 
         versions = (labels,) if event.type == "ADDED" else (before, labels)
-        change = SourceChange(now, namespace, metadata["name"], versions, self._note_fingerprint(place, event))
+        change = SourceChange(now, namespace, metadata["name"], versions, self._note_fingerprint(object_name, event))
         self._recent.append(change)
         if len(self._recent) > RECENT:
             self._known_since = self._recent.popleft().at
         return change
 
-    def _note_fingerprint(self, place: str, event: Event) -> bool:
+    def _note_fingerprint(self, object_name: str, event: Event) -> bool:
         """Returns whether only the status has changed."""
         resource = self._query.resource
-        before = self._fingerprints.pop(place, None)
+        before = self._fingerprints.pop(object_name, None)
         if event.type == "DELETED" or has_values(Key(resource.group, resource.kind, "", "")):
             return False
-        after = self._fingerprints[place] = fingerprint(event.object["metadata"])
+        after = self._fingerprints[object_name] = fingerprint(event.object["metadata"])
         return before is not None and is_status_write(resource.group, before, after)
 
     def affected(self, change: SourceChange) -> Iterator[Source]:

@@ -34,7 +34,7 @@ class _Watch:
 
 
 class SourceWatches:
-    """`limit` matters only if the controller may not watch a kind in all namespaces."""
+    """The watches of all sources. `limit` matters only if the controller may not watch a kind in all namespaces."""
 
     def __init__(self, triggers: Triggers, follow: Callable[..., Stream], end: Callable[[Hashable], None], limit: int) -> None:
         self._triggers = triggers
@@ -42,30 +42,30 @@ class SourceWatches:
         self._end = end
         self._limit = limit
         self._watches: dict[Source, _Watch] = {}  # by query
-        self._assigned: dict[Source, Source] = {}
+        self._assigned: dict[Source, Source] = {}  # the query whose watch serves each source
 
     def put(self, uid: str, sources: Mapping[Source, frozenset[str]], since: float) -> None:
         """Set the sources of a parent. `since` is the time at which it began to read them."""
-        moved = set()
+        reassigned = set()
         for source, query in self._choose(sources).items():
             if query is None:
                 log.warning("too many sources to watch: this one is read at the resync", source=str(source))
             elif query != self._assigned.get(source):
                 self._assign(source, query)
-                moved.add(source)
+                reassigned.add(source)
 
         queries = {self._assigned[source] for source in sources if source in self._assigned}
         changes = {query: self._watches[query].matches.changed_since(since) for query in queries}
         changed = {source for source in sources if source in self._assigned and source in changes[self._assigned[source]]}
-        for source in changed - moved:
+        for source in changed - reassigned:
             self._triggers.missed(uid, source, sources[source])
-        for unread in self._triggers.read_by(uid, sources.items()):
-            self._leave(unread)
-        for source in changed & moved:
-            self._triggers.source_seen(source)
+        for unread in self._triggers.set_sources(uid, sources.items()):
+            self._unassign(unread)
+        for source in changed & reassigned:
+            self._triggers.queue_readers(source)
 
     def _assign(self, source: Source, query: Source) -> None:
-        self._leave(source)
+        self._unassign(source)
         watch = self._watches.get(query) or self._start(query)
         watch.matches.add(source)
         self._assigned[source] = query
@@ -86,15 +86,15 @@ class SourceWatches:
             return chosen
 
         queries = set(self._watches)
-        alike = Counter(map(_cluster_wide, queries))
+        watches_of_kind = Counter(map(_cluster_wide, queries))
         for source in unserved:
             shared = _cluster_wide(source)
-            is_crowded = shared in queries or alike[shared] >= OWN_WATCHES or len(queries) >= self._limit
+            is_crowded = shared in queries or watches_of_kind[shared] >= OWN_WATCHES or len(queries) >= self._limit
             shares = is_crowded and not self._is_refused(shared)
             query = shared if shares else source
             if query not in queries and (shares or len(queries) < self._limit):
                 queries.add(query)
-                alike[shared] += 1
+                watches_of_kind[shared] += 1
             if query in queries:
                 chosen[source] = query
         return chosen
@@ -102,7 +102,7 @@ class SourceWatches:
     def _is_refused(self, query: Source) -> bool:
         return query in self._watches and self._watches[query].stream.refused
 
-    def _leave(self, source: Source) -> None:
+    def _unassign(self, source: Source) -> None:
         if (query := self._assigned.pop(source, None)) is not None:
             self._watches[query].matches.remove(source)
             if not self._watches[query].matches.sources:
@@ -120,13 +120,13 @@ class SourceWatches:
             watch.reported = False
             watch.matches.listed(monotonic())
             for source in watch.matches.sources:
-                self._triggers.source_seen(source)
+                self._triggers.queue_readers(source)
 
         def lost() -> None:
             if watch.stream.refused and not watch.reported:  # the readers report it in their status
                 watch.reported = True
                 for source in watch.matches.sources:
-                    self._triggers.source_seen(source)
+                    self._triggers.queue_readers(source)
 
         fields = f"metadata.name={query.name}" if query.name else ""
         selection = {"namespace": query.namespace, "labels": query.selector, "fields": fields}

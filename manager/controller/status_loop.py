@@ -1,4 +1,4 @@
-"""A work queue for kinds that have a status or a finalizer but no targets: Tenants and templates."""
+"""A work queue for objects that have a status or a finalizer but no targets: Tenants, templates and generated roles."""
 
 import asyncio
 from abc import ABC, abstractmethod
@@ -69,9 +69,9 @@ class StatusLoop(ABC, Generic[K]):
         """Queue an object after a delay."""
         self._queue.later(key, None, seconds)
 
-    async def still(self) -> None:
+    async def wait_until_idle(self) -> None:
         """Wait until the queue is empty."""
-        await self._queue.still()
+        await self._queue.wait_until_idle()
 
     async def run(self) -> None:
         """Run the workers until cancelled."""
@@ -128,11 +128,11 @@ class StatusLoop(ABC, Generic[K]):
         try:
             await self._patch_status(kind, manifest, status)
         except (Invalid, Blocked) as problem:
-            owner = Parent(kind, manifest)
+            subject = Parent(kind, manifest)
             reason = Reason.STATUS_NOT_WRITTEN
             stored = manifest.get("status") or {}
-            self.observer.event(owner, "Warning", reason, unsaved(problem))
-            conditions = not_ready(stored, reason, unsaved(problem), generation=owner.generation, now=format_time(self._now()))
+            self.observer.event(subject, "Warning", reason, unsaved(problem))
+            conditions = not_ready(stored, reason, unsaved(problem), generation=subject.generation, now=format_time(self._now()))
             await self._patch_status(kind, manifest, stored | conditions)
             raise
 

@@ -48,16 +48,16 @@ class TargetWatch:
         group = self.resource.group
         kind = self.resource.kind
         self.index.mark_synced(group, kind)
-        self.triggers.kind_seen(group, kind)
+        self.triggers.kind_listed(group, kind)
         if self.reported:  # the parents remove the condition WatchForbidden
-            self.triggers.kind_unseen(group, kind)
+            self.triggers.kind_watch_changed(group, kind)
         self.reported = False
 
     def lost(self) -> None:
         """Stop trusting the index for this kind."""
         self.reported = self.reported or self.is_refused(self.resource)
         self.index.mark_synced(self.resource.group, self.resource.kind, synced=False)
-        self.triggers.kind_unseen(self.resource.group, self.resource.kind)
+        self.triggers.kind_watch_changed(self.resource.group, self.resource.kind)
 
     def listed(self, listing: Listing) -> None:
         """Remove the index entries that this list lacks: those objects were deleted while no watch was running."""

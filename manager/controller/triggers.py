@@ -40,6 +40,9 @@ ANY_CHANGE_MATTERS = frozenset(
 )
 """For a target with one of these reasons, any change matters, and not only a change of the owned fields."""
 
+EVERY_UNIT = ""
+"""Among the readers of a source: all units of the parent read it."""
+
 ANYWHERE = "/"
 """A name that no namespace has. A parent is indexed under it if its hints depend on every namespace and Tenant."""
 
@@ -68,12 +71,13 @@ class Triggers:
     permit_template_changed: Callable[[str], None] = lambda _uid: None
     namespaces_changed: Callable[[], None] = lambda: None
     operator_template_changed: Callable[[Key], None] = lambda _key: None  # the Template or its set of instances
-    young: Callable[[str], float] = lambda _uid: 0.0  # seconds for which a write of the previous replica may still arrive
-    sources: dict[Source, dict[str, frozenset[str]]] = field(default_factory=dict)
+    # By UID: how long a write of the previous replica may still arrive.
+    late_write_seconds: Callable[[str], float] = lambda _uid: 0.0
+    sources: dict[Source, dict[str, frozenset[str]]] = field(default_factory=dict)  # by parent UID: the units that read it
     target_changed: Callable[[Resource, Key, Event], None] = lambda _resource, _key, _event: None
     # A parent or a permit template was created or deleted; None stands for all of them.
     parent_or_template_changed: Callable[[Key | None], None] = lambda _key: None
-    _by_place: Index[str] = field(default_factory=Index)  # parents by the namespaces and Tenants in their state
+    _by_namespace_or_tenant: Index[str] = field(default_factory=Index)  # parents by the namespaces and Tenants in their state
     _by_source: Index[Source] = field(default_factory=Index)
     _readers: dict[Source, Index[str]] = field(default_factory=dict)  # for each source: its parents by unit
 
@@ -101,8 +105,8 @@ class Triggers:
             self._queue_overridden(exception_hooks_of(after).overridden_keys(before, after))
 
         if (next_parents := after.status.get("heirs")) and (before is None or before.status != after.status):
-            # A new entry of `status.heirs` may have changed since it was rendered, and no event has queued this parent for
-            # that change.
+            # `status.heirs` lists the parents that may take over a target. A newly listed one may have changed since this
+            # parent rendered it, and no event has queued this parent for that change.
             new = before is None or before.status.get("heirs") != next_parents
             self._queue_next_parents(after)
             if new:
@@ -110,8 +114,8 @@ class Triggers:
         if before is not None and before.status.get("heirs") != next_parents:
             self._queue_next_parents(before)  # it may have deleted a target that they could not apply
 
-        tests = is_ready, satisfies_dependents, satisfies_applied_dependents
-        if before is None or any(test(before) != test(after) for test in tests):
+        readiness_checks = is_ready, satisfies_dependents, satisfies_applied_dependents
+        if before is None or any(check(before) != check(after) for check in readiness_checks):
             self._queue_dependents(after)
         if before is None or before.generation != after.generation:
             templates = self.cache.templates_of(before) if before is not None else frozenset()
@@ -175,10 +179,11 @@ class Triggers:
         changed = namespaces | {name for name in members if before.owner.get(name) != now.owner.get(name)}
 
         owners: set[str] = set()
-        for world in (before, now):
-            owners.update(world.owner[name] for name in world.owner.keys() & changed)
-        claimants = {name for name, _ in before.claimed.items() ^ now.claimed.items()}
-        for name in tenants | owners | claimants:
+        for tenancy in (before, now):
+            owners.update(tenancy.owner[name] for name in tenancy.owner.keys() & changed)
+        # The Tenants that select a namespace of an older Tenant.
+        contenders = {name for name, _ in before.claimed.items() ^ now.claimed.items()}
+        for name in tenants | owners | contenders:
             self.tenant_changed(name)
         if changed:
             self.namespaces_changed()
@@ -191,16 +196,16 @@ class Triggers:
         """Index the states that have changed, and those with these UIDs."""
         states = tracked(self.states)
         for uid in states.drain().union(also):
-            self._by_place.put(uid, _places(states[uid]) if uid in states else ())
+            self._by_namespace_or_tenant.put(uid, _namespaces_and_tenants(states[uid]) if uid in states else ())
 
     def _candidates(self, change: "_Change") -> Iterable[str]:
         """The parents that a change may affect, because of their scope or their current units and targets."""
         if change.before.unclear != change.now.unclear or change.before.unknown != change.now.unknown:
             return self.cache.parents
         self.index_states(self.queue.running)
-        found = self._by_place.find(change.touched | change.tenants | {ANYWHERE})
-        for world in (change.before, change.now):
-            found |= self.cache.selecting(change.touched, change.tenants, world)
+        found = self._by_namespace_or_tenant.find(change.touched | change.tenants | {ANYWHERE})
+        for tenancy in (change.before, change.now):
+            found |= self.cache.selecting(change.touched, change.tenants, tenancy)
         return self.cache.parents.keys() & found
 
     def _units(self, uid: str, change: "_Change") -> set[str] | None:
@@ -218,8 +223,8 @@ class Triggers:
         # Nor does the state of a parent that has been blocked since its edit, or since the controller's start.
         running = uid in self.queue.running
         unplanned = state is not None and not state.is_covered
-        worlds = (change.now, change.before) if running or unplanned else (change.now,)
-        tenants = change.tenants_seen_by(scope, last, worlds)
+        tenancies = (change.now, change.before) if running or unplanned else (change.now,)
+        tenants = change.tenants_seen_by(scope, last, tenancies)
         units_known = state is not None and (last.covered or running)
         if tenants and (scope.home or not units_known):
             return None
@@ -228,8 +233,8 @@ class Triggers:
 
         namespaces = change.touched if tenants else change.namespaces
         units = _units_in(state, namespaces)
-        for world in worlds:
-            units.update(name for name in namespaces if covers(intent, world, name, reserved=self.reserved))
+        for tenancy in tenancies:
+            units.update(name for name in namespaces if covers(intent, tenancy, name, reserved=self.reserved))
 
         if scope.kind == ScopeKind.TENANT and _depends_on_members(intent, state):
             units |= change.with_other_members()
@@ -264,8 +269,8 @@ class Triggers:
             if state is None:
                 continue
             if key not in state.in_flight:
-                moved = before is not None and after is not None and before.version != after.version
-                self.compare(state, key, after, changed=moved)
+                has_new_version = before is not None and after is not None and before.version != after.version
+                self.compare(state, key, after, changed=has_new_version)
                 self._compare_others(state, key, before, after)
             elif after is None and before is not None:
                 state.in_flight.note_deleted(before.uid)  # the pending response is older than this deletion
@@ -286,8 +291,8 @@ class Triggers:
         if record is None or not record.uid:
             return
 
-        if changed and live is not None and self.young(state.parent.uid):
-            # A late write of the previous replica would have the same fields with other values: force an apply.
+        if changed and live is not None and self.late_write_seconds(state.parent.uid):
+            # A late write of the previous replica would have the same fields with other values. An empty payload forces an apply.
             state.put(key, replace(record, payload=""))
             self.queue.add(state.parent.uid, (record.part,))
             return
@@ -300,7 +305,7 @@ class Triggers:
         if differs or record.reason in ANY_CHANGE_MATTERS:
             self.queue.add(state.parent.uid, (record.part,))
 
-    def kind_seen(self, group: str, kind: str) -> None:
+    def kind_listed(self, group: str, kind: str) -> None:
         """A kind was listed: compare all its targets, which may have changed while no watch was running."""
         for state in self.states.values():
             if not _has_kind(state, group, kind):
@@ -309,7 +314,7 @@ class Triggers:
                 if (key.group, key.kind) == (group, kind) and key not in state.in_flight:
                     self.compare(state, key, self.index.live(key))
 
-    def kind_unseen(self, group: str, kind: str) -> None:
+    def kind_watch_changed(self, group: str, kind: str) -> None:
         """The watch of a kind has failed or recovered: queue one unit of each affected parent, to update its status."""
         for uid, state in self.states.items():
             if _has_kind(state, group, kind):
@@ -330,7 +335,7 @@ class Triggers:
                 self.queue.add(uid)
         for source in self.sources:
             if f"{source.resource.plural}.{source.resource.group}" == crd:
-                self.source_seen(source)
+                self.queue_readers(source)
 
     # Sources.
 
@@ -340,25 +345,25 @@ class Triggers:
             return
         item = str(Key(source.resource.group, source.resource.kind, namespace, name)) if source.has_items else ""
         units = {namespace, self.cache.tenancy.owner.get(namespace, namespace)} if item else {namespace}
-        for uid in sorted(self._readers[source].find(("", *units))):
+        for uid in sorted(self._readers[source].find((EVERY_UNIT, *units))):
             readers = self.sources[source][uid]
-            if "" in readers:
-                self.queue.follow(uid, part(ANY_UNIT, item) if item else None)
+            if EVERY_UNIT in readers:
+                self.queue.add_rate_limited(uid, part(ANY_UNIT, item) if item else None)
                 continue
             for unit in units & readers:
-                self.queue.follow(uid, part(unit, item))
+                self.queue.add_rate_limited(uid, part(unit, item))
 
-    def source_seen(self, source: Source) -> None:
-        """The watch of a source has started: queue its readers, because it may have changed since they read it."""
+    def queue_readers(self, source: Source) -> None:
+        """Queue the readers of a source that may have changed unnoticed, as before the start of its watch."""
         for uid, units in self.sources.get(source, {}).items():
-            self.queue.add(uid, None if "" in units else units)
+            self.queue.add(uid, None if EVERY_UNIT in units else units)
 
     def missed(self, uid: str, source: Source, units: frozenset[str]) -> None:
         """Queue the units that first read a source during the reconcile in which it changed. The event did not queue them."""
         for unit in units - self.sources.get(source, {}).get(uid, frozenset()):
-            self.queue.follow(uid, unit or None)
+            self.queue.add_rate_limited(uid, unit or None)
 
-    def read_by(self, uid: str, sources: Iterable[tuple[Source, frozenset[str]]]) -> set[Source]:
+    def set_sources(self, uid: str, sources: Iterable[tuple[Source, frozenset[str]]]) -> set[Source]:
         """Set the sources of a parent. Returns the sources that no parent reads any more."""
         wanted = dict(sources)
         dropped = set(self._by_source.terms(uid)) - wanted.keys()
@@ -396,13 +401,13 @@ class _Change:
         # While any Tenant is invalid, nothing is pruned in any unit.
         return self.before.unclear != self.now.unclear and scope.kind in WITH_TENANTS
 
-    def tenants_seen_by(self, scope: Scope, last: LastPlan, worlds: Iterable[Tenancy]) -> set[str]:
+    def tenants_seen_by(self, scope: Scope, last: LastPlan, tenancies: Iterable[Tenancy]) -> set[str]:
         """The changed Tenants that a parent had in its last plan, or that its templates may receive."""
         if not self.tenants:
             return set()
         tenants = self.tenants.intersection(last.tenants or ())
-        for world in worlds:
-            tenants.update(name for name in self.tenants if _sees_tenant(scope, world, name))
+        for tenancy in tenancies:
+            tenants.update(name for name in self.tenants if _sees_tenant(scope, tenancy, name))
         return tenants
 
     def with_other_members(self) -> set[str]:
@@ -419,7 +424,7 @@ class _Change:
         return bool(before["metadata"] | {"resourceVersion": ""} == now["metadata"] | {"resourceVersion": ""})
 
 
-def _places(state: ParentState) -> Iterable[str]:
+def _namespaces_and_tenants(state: ParentState) -> Iterable[str]:
     """The names of the namespaces and Tenants in a parent's records and last plan."""
     last = state.last_plan
     records = state.records
@@ -441,13 +446,13 @@ def _depends_on_members(intent: Intent, state: ParentState | None) -> bool:
     return state is not None and (not state.is_covered or bool(state.leaving))
 
 
-def _sees_tenant(scope: Scope, world: Tenancy, name: str) -> bool:
+def _sees_tenant(scope: Scope, tenancy: Tenancy, name: str) -> bool:
     """Whether the templates of a parent may receive this Tenant."""
-    if scope.kind == ScopeKind.NONE or name not in world.tenants:
+    if scope.kind == ScopeKind.NONE or name not in tenancy.tenants:
         return False
     if scope.home:
-        return world.owner.get(scope.home) == name
-    return scope.tenants is None or scope.tenants.matches(labels_of(world.tenants[name]))
+        return tenancy.owner.get(scope.home) == name
+    return scope.tenants is None or scope.tenants.matches(labels_of(tenancy.tenants[name]))
 
 
 def _protections(live: Live) -> set[tuple[str, bool, str]]:

@@ -153,7 +153,7 @@ async def _idle(sent, controller):
             streams, requests = dict(informers._streams), len(sent)
             if not (len(queue) or queue.running) and all(stream.synced.is_set() for stream in streams.values()):
                 current = await cluster.current(stream.task for stream in streams.values())
-                busy = len(queue) or queue.running or informers._settling or any(one.writes for one in sent[requests:])
+                busy = len(queue) or queue.running or informers._flush_timer or any(one.writes for one in sent[requests:])
                 if current and not busy and not cluster.dead and streams == informers._streams:
                     return list(_timers(queue).values())
             await asyncio.sleep(0.003)

@@ -241,7 +241,7 @@ class RunningController:
 
         async def processed(controller: Controller) -> bool:
             cached = controller.cache.tenants if is_tenant else controller.cache.namespaces
-            pending = controller.informers._tenants if is_tenant else controller.informers._namespaces
+            pending = controller.informers._changed_tenants if is_tenant else controller.informers._changed_namespaces
             found = cached.get(metadata["name"])
             return found is not None and found["metadata"]["uid"] == metadata["uid"] and metadata["name"] not in pending
 

@@ -34,7 +34,7 @@ class Interleaved:
 
         async def heard(controller: Controller) -> bool:
             known = controller.cache.namespaces[namespace]["metadata"]["labels"]
-            return labels.items() <= known.items() and namespace not in controller.informers._namespaces
+            return labels.items() <= known.items() and namespace not in controller.informers._changed_namespaces
 
         eventually(lambda: self.manager.call(heard))
 

@@ -82,7 +82,7 @@ async def test_adding_no_units_queues_nothing() -> None:
     queue: Queue[str] = Queue()
     queue.add("a", ())
     assert len(queue) == 0
-    await asyncio.wait_for(queue.still(), scaled(1))
+    await asyncio.wait_for(queue.wait_until_idle(), scaled(1))
 
 
 async def test_worker_waits_for_work() -> None:
@@ -136,7 +136,7 @@ async def test_running_reconcile_can_take_single_units() -> None:
     assert queue.urgent("a") == frozenset()
     queue.done("a")
     assert len(queue) == 0
-    await asyncio.wait_for(queue.still(), scaled(1))
+    await asyncio.wait_for(queue.wait_until_idle(), scaled(1))
 
 
 async def test_unit_that_cannot_be_taken_now_stays_queued() -> None:
@@ -163,10 +163,10 @@ async def test_queued_full_reconcile_is_not_taken_unit_by_unit() -> None:
 async def test_queue_is_idle_when_nothing_is_ready_or_running() -> None:
     queue: Queue[str] = Queue()
     queue.later("a", None, 600)
-    await asyncio.wait_for(queue.still(), scaled(1))
+    await asyncio.wait_for(queue.wait_until_idle(), scaled(1))
     queue.add("a")
     key, _ = await queue.take()
-    waiter = asyncio.create_task(queue.still())
+    waiter = asyncio.create_task(queue.wait_until_idle())
     await settle()
     assert not waiter.done()
     queue.done(key)
@@ -199,7 +199,7 @@ async def test_forgetting_a_key_drops_its_work_and_its_timers(clock: Clock) -> N
     assert await taken(queue) == [("b", Work(units={"x"}))]
     await clock.to(2)
     assert await taken(queue) == [("b", WHOLE)]
-    await asyncio.wait_for(queue.still(), scaled(1))
+    await asyncio.wait_for(queue.wait_until_idle(), scaled(1))
 
 
 async def test_forgetting_a_running_key_leaves_it_to_its_worker() -> None:
@@ -236,7 +236,7 @@ async def test_waiting_key_that_gains_priority_changes_queues() -> None:
     assert await asyncio.wait_for(queue.take(PRESSING), scaled(1)) == ("b", Work(units={"x", "y"}))
     queue.done("b")
     assert await taken(queue) == [("a", WHOLE)]
-    await asyncio.wait_for(queue.still(), scaled(1))
+    await asyncio.wait_for(queue.wait_until_idle(), scaled(1))
 
 
 async def test_waiting_key_changes_queues_without_being_added_again(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -322,30 +322,30 @@ def test_work_scheduled_twice_for_now_runs_once() -> None:
 async def test_constantly_changing_key_is_limited_to_once_a_second(clock: Clock) -> None:
     queue: Queue[str] = Queue()
     for _ in range(20):
-        queue.follow("a")
-        queue.follow("a")
+        queue.add_rate_limited("a")
+        queue.add_rate_limited("a")
         assert await taken(queue) == [("a", WHOLE)]
     for second in (1.0, 2.0, 3.0):
         for _ in range(3):
-            queue.follow("a")
+            queue.add_rate_limited("a")
             assert await taken(queue) == []
-        queue.follow("a", "x")
-        queue.follow("b")
+        queue.add_rate_limited("a", "x")
+        queue.add_rate_limited("b")
         assert await taken(queue) == [("a", Work(units={"x"})), ("b", WHOLE)]
         await clock.to(second)
         assert await taken(queue) == [("a", WHOLE)]
     await clock.to(60.0)
-    queue.follow("a")
+    queue.add_rate_limited("a")
     assert await taken(queue) == [("a", WHOLE)], "the delay must end after a quiet period"
 
 
 async def test_forgotten_key_starts_without_history(clock: Clock) -> None:
     queue: Queue[str] = Queue()
     for _ in range(25):
-        queue.follow("a")
+        queue.add_rate_limited("a")
         await taken(queue)
     queue.forget("a")
-    queue.follow("a")
+    queue.add_rate_limited("a")
     assert await taken(queue) == [("a", WHOLE)]
 
 
@@ -433,7 +433,7 @@ class Handing(RuleBasedStateMachine):
         assert self.loop.run_until_complete(self._still()) == (not self.owed and not self.running)
 
     async def _still(self) -> bool:
-        waiting = asyncio.ensure_future(self.queue.still())
+        waiting = asyncio.ensure_future(self.queue.wait_until_idle())
         await asyncio.sleep(0)
         still = waiting.done()
         waiting.cancel()

@@ -62,7 +62,7 @@ async def test_exception_at_one_tenant_is_logged_and_stops_no_other() -> None:
     with capture_logs() as lines:
         loop.changed("broken")
         loop.changed("solar")
-        await asyncio.wait_for(loop.still(), scaled(10))
+        await asyncio.wait_for(loop.wait_until_idle(), scaled(10))
     working.cancel()
     assert [(line["event"], line["tenant"]) for line in lines] == [("tenant failed with an internal error", "broken")]
     assert cluster.objects(TENANTS)[0]["status"]["size"] == 0

@@ -316,7 +316,7 @@ async def test_unexpected_write_is_undone_while_the_previous_replica_may_still_w
     of = selecting(MINE)
     there = scene(of)
     parent_state = there.parent_state(of, record(WANT))
-    there.triggers.young = lambda uid: young if uid == MINE else 0.0
+    there.triggers.late_write_seconds = lambda uid: young if uid == MINE else 0.0
     there.triggers.target(WANT.key, AS_RECORDED, live(MANAGER_HOLD, version=version))
     assert await there.woken() == ({MINE: {"solar-dev"}} if woken else {})
     assert (parent_state.records[WANT.key].payload == "") is woken
@@ -353,7 +353,7 @@ async def test_relist_queues_the_targets_that_changed_without_a_watch() -> None:
     there.parent_state(of, *(record(one) for one in (good, gone, drifted, secret)))
     there.index.note(good.key, AS_RECORDED)
     there.index.note(drifted.key, live(hold(MINE, fields="x")))
-    there.triggers.kind_seen("", "ConfigMap")
+    there.triggers.kind_listed("", "ConfigMap")
     assert await there.woken() == {MINE: {"a", "b"}}
 
 
@@ -366,7 +366,7 @@ async def test_unchanged_cluster_queues_nothing_after_a_restart() -> None:
     there.parent_state(of, *(replace(first, ref=ref, fields=FIELDS) for ref in refs))
     for key in keys:
         there.index.note(key, AS_RECORDED)
-    there.triggers.kind_seen("", "ConfigMap")
+    there.triggers.kind_listed("", "ConfigMap")
     assert await there.woken() == {}
 
 
@@ -408,8 +408,8 @@ EACH = Source(SECRETS, "", "settings", "")
 )
 async def test_changed_source_queues_its_readers(source: Source, namespace: str, expected: dict[str, set[str]]) -> None:
     there = scene()
-    there.triggers.read_by("one", [(PULL, frozenset({""})), (EACH, frozenset({"solar-dev", "solar-prod"}))])
-    there.triggers.read_by("two", [(EACH, frozenset({"solar-dev"}))])
+    there.triggers.set_sources("one", [(PULL, frozenset({""})), (EACH, frozenset({"solar-dev", "solar-prod"}))])
+    there.triggers.set_sources("two", [(EACH, frozenset({"solar-dev"}))])
     there.triggers.source(source, namespace)
     assert await there.woken() == expected
 
@@ -429,17 +429,17 @@ async def test_the_status_of_a_capsule_tenant_queues_only_its_namespaces() -> No
 async def test_start_of_a_source_watch_queues_its_readers_once_more() -> None:
     """The source may have changed between the read and the start of the watch."""
     there = scene()
-    there.triggers.read_by("one", [(PULL, frozenset({""}))])
-    there.triggers.read_by("two", [(EACH, frozenset({"solar-dev"}))])
-    there.triggers.source_seen(PULL)
-    there.triggers.source_seen(EACH)
+    there.triggers.set_sources("one", [(PULL, frozenset({""}))])
+    there.triggers.set_sources("two", [(EACH, frozenset({"solar-dev"}))])
+    there.triggers.queue_readers(PULL)
+    there.triggers.queue_readers(EACH)
     assert await there.woken() == {"one": {ALL}, "two": {"solar-dev"}}
 
 
 async def test_change_during_a_reconcile_queues_the_units_that_read_the_source_first() -> None:
     """The watch was already running for other readers, so its start does not queue them."""
     there = scene()
-    there.triggers.read_by("one", [(EACH, frozenset({"solar-dev"}))])
+    there.triggers.set_sources("one", [(EACH, frozenset({"solar-dev"}))])
     there.triggers.missed("one", EACH, frozenset({"solar-dev", "solar-prod"}))
     there.triggers.missed("two", EACH, frozenset({""}))
     assert await there.woken() == {"one": {"solar-prod"}, "two": {ALL}}
@@ -447,9 +447,9 @@ async def test_change_during_a_reconcile_queues_the_units_that_read_the_source_f
 
 async def test_source_without_readers_is_reported_so_that_its_watch_can_end() -> None:
     there = scene()
-    assert there.triggers.read_by("one", [(PULL, frozenset({""})), (EACH, frozenset({"a"}))]) == set()
-    assert there.triggers.read_by("two", [(EACH, frozenset({"b"}))]) == set()
-    assert there.triggers.read_by("one", []) == {PULL}
+    assert there.triggers.set_sources("one", [(PULL, frozenset({""})), (EACH, frozenset({"a"}))]) == set()
+    assert there.triggers.set_sources("two", [(EACH, frozenset({"b"}))]) == set()
+    assert there.triggers.set_sources("one", []) == {PULL}
     assert there.triggers.sources == {EACH: {"two": frozenset({"b"})}}
     there.triggers.source(PULL, "platform")
     assert await there.woken() == {}

@@ -151,7 +151,7 @@ class Site:
 
         def is_busy():
             listing = not all(stream.synced.is_set() for stream in informers._streams.values())
-            return listing or informers._settling or any(len(queue) or queue.running for queue in self.queues)
+            return listing or informers._flush_timer or any(len(queue) or queue.running for queue in self.queues)
 
         async with asyncio.timeout(scaled(30)):
             while True:

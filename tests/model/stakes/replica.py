@@ -184,7 +184,7 @@ async def _work(controller):
         queue.fire()
         controller.cluster.fire()
         listing = not all(stream.synced.is_set() for stream in informers._streams.values())
-        if not any((len(queue), queue.running, informers._settling, listing, controller.cluster.is_delivering())):
+        if not any((len(queue), queue.running, informers._flush_timer, listing, controller.cluster.is_delivering())):
             return
         assert asyncio.get_running_loop().time() < deadline, "the controller reconciles without a pause"
         await asyncio.sleep(0.002)

@@ -101,7 +101,7 @@ class Stand:
 
     async def settle(self) -> None:
         """Wait until the loop is idle."""
-        await asyncio.wait_for(self.loop.still(), scaled(5))
+        await asyncio.wait_for(self.loop.wait_until_idle(), scaled(5))
 
 
 @pytest.fixture

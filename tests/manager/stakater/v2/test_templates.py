@@ -76,7 +76,7 @@ class Stand:
         while before != (before := self.cluster.objects(RESOURCE)):
             self.state.operator_templates = {Ref.of(each).key: each for each in before}
             self.keeper.changed(Ref.of(template()).key)
-            await asyncio.wait_for(self.keeper.still(), scaled(5))
+            await asyncio.wait_for(self.keeper.wait_until_idle(), scaled(5))
 
     @property
     def stored(self) -> Manifest:
