@@ -36,7 +36,7 @@ class Evidence:
     unconfirmed: Mapping[str, datetime] = field(default_factory=dict)  # the time of an apply that is newer than the status
     unread: bool = False  # a target could not be read again, and the caller will retry
 
-    def settles(self, progress: Progress, now: datetime) -> dict[str, float]:
+    def seconds_for_status(self, progress: Progress, now: datetime) -> dict[str, float]:
         """For each unit of the current wave that may still report a new status: the seconds that it has left."""
         units = (unit for unit in self.unconfirmed if unit == SHARED or unit in progress.position.current)
         return {unit: left for unit in units if (left := SETTLE - (now - self.unconfirmed[unit]).total_seconds()) > 0}
@@ -45,25 +45,25 @@ class Evidence:
 def advance(before: Progress, fleet: Fleet, evidence: Evidence, requests: Requests, now: datetime) -> Progress:
     """Check the units that have received the change, and then halt, wait, or start the next wave.
 
-    If `passes` is true for the result, the caller must read these units again, and repeat the call with the new evidence.
+    If `ends_wave` is true for the result, the caller must read these units again, and repeat the call with the new evidence.
     """
-    known = within(before, fleet)
-    health = _judge_units(known, fleet.spec, evidence.unready, now)
+    present = without_departed_units(before, fleet)
+    health = _judge_units(present, fleet.spec, evidence.unready, now)
     if before.is_resumed_by(requests.resume):
-        health = _resumed(health, known.failures, now)
+        health = _resumed(health, present.failures, now)
     elif before.is_lasting:  # a flapping unit must not end the halt
-        lasting = known.health.unaccepted - known.health.forbidden
+        lasting = present.health.unaccepted - present.health.forbidden
         health = replace(health, failures=health.failures | lasting, forbidden=health.forbidden - lasting)
 
-    position = replace(known.position, applied_at=known.position.applied_at or now)
-    progress = replace(known, health=health, position=position, backlog=_update_overdue(known, fleet))
+    position = replace(present.position, applied_at=present.position.applied_at or now)
+    progress = replace(present, health=health, position=position, backlog=_update_overdue(present, fleet))
     progress = _apply_promotion(progress, before, fleet, requests.promote)
     progress = _acknowledge(progress, requests)
 
     if len(health.unaccepted) > fleet.spec.max_failures:
         halted = replace(progress, phase=Phase.HALTED, waiting_for="")
-        return counted(_with_healthy_since(halted, None), fleet)
-    return counted(_proceed(progress, fleet, evidence, requests, now), fleet)
+        return with_summary(_with_healthy_since(halted, None), fleet)
+    return with_summary(_proceed(progress, fleet, evidence, requests, now), fleet)
 
 
 def _proceed(progress: Progress, fleet: Fleet, evidence: Evidence, requests: Requests, now: datetime) -> Progress:
@@ -92,7 +92,7 @@ def _acknowledge(progress: Progress, requests: Requests) -> Progress:
     return replace(progress, handled=replace(progress.handled, resumed=resumed, promoted=promoted))
 
 
-def passes(before: Progress, after: Progress) -> bool:
+def ends_wave(before: Progress, after: Progress) -> bool:
     """Whether `advance` has ended a wave. A full promotion needs no evidence."""
     if after.is_fully_promoted and before.pending:
         return False
@@ -135,7 +135,10 @@ def _unstable(health: UnitHealth, wave: Units, spec: Rollout, now: datetime) -> 
 
 
 def time_left(health: UnitHealth, spec: Rollout, now: datetime) -> dict[str, float]:
-    """For each unhealthy unit: the seconds until it fails. A healthy moment of a crash loop gains it at most one interval."""
+    """For each unhealthy unit: the seconds until it fails.
+
+    A crash loop is healthy for moments, which restarts its timer. That extends its timeout by at most one interval.
+    """
     left = {}
     for unit, since in health.unhealthy.items():
         latest = health.unstable.get(unit, since) + timedelta(seconds=spec.interval)
@@ -162,7 +165,10 @@ def wave_deadline(progress: Progress, spec: Rollout) -> datetime | None:
 
 
 def _update_overdue(progress: Progress, fleet: Fleet) -> Backlog:
-    """Remove the current wave from the overdue units. A source must not interrupt a promoted stage, so it keeps `restarts`."""
+    """Remove the current wave from the overdue units, and reset `restarts`.
+
+    In a promoted stage the count stays, so that a further change of a source cannot interrupt that stage.
+    """
     if progress.backlog.overdue.isdisjoint(progress.position.current):
         return progress.backlog
     overdue = progress.backlog.overdue - progress.position.current
@@ -201,9 +207,9 @@ def _waiting_for(progress: Progress, fleet: Fleet, evidence: Evidence, requests:
     between_waves = bool(progress.pending) and progress.position.wave > 0
     if between_waves and _interval_left(progress, fleet.spec, now) > 0:
         return WaitingFor.INTERVAL
-    if progress.position.current and evidence.settles(progress, now):
+    if progress.position.current and evidence.seconds_for_status(progress, now):
         return WaitingFor.STATUS
-    if _closed_gate(progress, fleet):
+    if _unpromoted_stage(progress, fleet):
         return WaitingFor.PROMOTION
     return WaitingFor.HEALTH if progress.health.unhealthy or evidence.unread else None
 
@@ -212,7 +218,8 @@ def _interval_left(progress: Progress, spec: Rollout, now: datetime) -> float:
     return spec.interval - (now - (progress.position.healthy_since or now)).total_seconds()
 
 
-def _closed_gate(progress: Progress, fleet: Fleet) -> str:
+def _unpromoted_stage(progress: Progress, fleet: Fleet) -> str:
+    """The manual stage whose promotion the next wave needs, or ""."""
     return fleet.closed_gate(progress.pending, progress.handled.promoted_stages)
 
 
@@ -221,14 +228,14 @@ def may_start(progress: Progress, fleet: Fleet, requests: Requests) -> bool:
     paused = requests.paused and bool(progress.pending)
     if progress.backlog.reverting:
         return not paused
-    if paused or _closed_gate(progress, fleet):
+    if paused or _unpromoted_stage(progress, fleet):
         return False
 
     wave = _next_units(progress, fleet)
-    unproven = progress.position.earlier - progress.backlog.first
-    if not unproven or wave <= progress.changed | progress.backlog.first:
+    to_check = progress.position.earlier - progress.backlog.first
+    if not to_check or wave <= progress.changed | progress.backlog.first:
         return True
-    return fleet.rank(wave) < fleet.rank(unproven)
+    return fleet.rank(wave) < fleet.rank(to_check)
 
 
 def _next_units(progress: Progress, fleet: Fleet) -> Units:
@@ -247,13 +254,13 @@ def next_check(progress: Progress, spec: Rollout, evidence: Evidence, now: datet
     if progress.waiting_for == WaitingFor.INTERVAL:
         waits.append(_interval_left(progress, spec, now))
     elif progress.waiting_for == WaitingFor.STATUS:
-        waits.extend(evidence.settles(progress, now).values())
+        waits.extend(evidence.seconds_for_status(progress, now).values())
         if not waits:
             return 0.0
     return max(min(waits), 0.0) if waits else None
 
 
-def within(progress: Progress, fleet: Fleet) -> Progress:
+def without_departed_units(progress: Progress, fleet: Fleet) -> Progress:
     """The progress without the units that have left the scope. A halt stays even if the units that caused it have left."""
     units = fleet.units
     position = progress.position
@@ -311,7 +318,7 @@ def _complete(progress: Progress) -> Progress:
     )
 
 
-def counted(progress: Progress, fleet: Fleet) -> Progress:
+def with_summary(progress: Progress, fleet: Fleet) -> Progress:
     """The progress with the counts and the stage name that users see."""
     behind = progress.pending.union(progress.failures & fleet.units, progress.due, progress.health.unhealthy)
     reverting = progress.backlog.reverting
@@ -319,6 +326,6 @@ def counted(progress: Progress, fleet: Fleet) -> Progress:
         total=len(fleet.units),
         updated=len(fleet.units) - len(behind),
         waves=progress.position.wave + bool(reverting) + fleet.wave_count(progress.pending - reverting, progress.backlog.first),
-        next_stage=_closed_gate(progress, fleet) or fleet.stage_of(progress.pending).name,
+        next_stage=_unpromoted_stage(progress, fleet) or fleet.stage_of(progress.pending).name,
     )
     return replace(progress, summary=summary)

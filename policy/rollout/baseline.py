@@ -40,12 +40,12 @@ def has_changed(record: Record) -> bool:
 
 def with_unit_baselines(unit_baselines: frozenset[str], units: Iterable[str], records: RecordIndex) -> frozenset[str]:
     """Add the baselines of these units. A unit keeps its first one, which is from before any removal."""
-    known = _tags(unit_baselines)
-    baselines = {unit: _baselines(unit, records) for unit in units if _tag(unit) not in known}
+    known = _unit_digests(unit_baselines)
+    baselines = {unit: _baselines(unit, records) for unit in units if _unit_digest(unit) not in known}
     return unit_baselines.union(_unit_baseline(unit, payloads) for unit, payloads in baselines.items() if payloads)
 
 
-def returns(unit: str, wanted: Mapping[Key, str], records: RecordIndex, unit_baselines: Set[str]) -> bool:
+def is_revert(unit: str, wanted: Mapping[Key, str], records: RecordIndex, unit_baselines: Set[str]) -> bool:
     """Whether the waiting targets of a unit all return to their baselines. `wanted` has the digests of their payloads."""
     baselines = _baselines(unit, records)
     recreated = {}
@@ -64,22 +64,24 @@ def returns(unit: str, wanted: Mapping[Key, str], records: RecordIndex, unit_bas
 
 def newcomers(units: Iterable[str], records: RecordIndex, unit_baselines: Set[str]) -> set[str]:
     """Those of the units that have got their first targets during the rollout."""
-    stored_units = _tags(unit_baselines)
+    stored_units = _unit_digests(unit_baselines)
     return {
-        unit for unit in units if not _baselines(unit, records) and _payloads(unit, records) and _tag(unit) not in stored_units
+        unit
+        for unit in units
+        if not _baselines(unit, records) and _payloads(unit, records) and _unit_digest(unit) not in stored_units
     }
 
 
-def all_return(
+def all_revert(
     units: Iterable[str], wanted: Mapping[str, Mapping[Key, str]], records: RecordIndex, unit_baselines: Set[str]
 ) -> bool:
     """Whether these units have exactly their baselines once the waiting targets are written."""
-    stored_units = _tags(unit_baselines)
+    stored_units = _unit_digests(unit_baselines)
     for unit in units:
         baselines = _baselines(unit, records)
         after = {**_payloads(unit, records), **wanted.get(unit, {})}
         compared = {key: payload for key, payload in after.items() if payload != ABSENT and baselines.get(key) != UNKNOWN}
-        expected = unit_baselines if _tag(unit) in stored_units else {_unit_baseline(unit, baselines)}
+        expected = unit_baselines if _unit_digest(unit) in stored_units else {_unit_baseline(unit, baselines)}
         if _unit_baseline(unit, compared) not in expected:
             return False
     return True
@@ -90,7 +92,7 @@ def _payloads(unit: str, records: RecordIndex) -> dict[Key, str]:
     return {each.key: each.payload for each in found if each.payload and not each.gone and each.policy.rollout is Pace.WAVES}
 
 
-def _tags(unit_baselines: Set[str]) -> set[str]:
+def _unit_digests(unit_baselines: Set[str]) -> set[str]:
     return {entry.partition("/")[0] for entry in unit_baselines}
 
 
@@ -100,9 +102,9 @@ def _baselines(unit: str, records: RecordIndex) -> dict[Key, str]:
 
 def _unit_baseline(unit: str, baselines: Mapping[Key, str]) -> str:
     known = sorted([*key, baseline] for key, baseline in baselines.items() if baseline != UNKNOWN)
-    return f"{_tag(unit)}/{digest_of(known)}"
+    return f"{_unit_digest(unit)}/{digest_of(known)}"
 
 
-def _tag(unit: str) -> str:
-    """Shorter than most names. After a collision, one unit lacks its baseline and waits for its wave."""
+def _unit_digest(unit: str) -> str:
+    """It is shorter than most names. After a collision, one unit lacks its baseline and waits for its wave."""
     return digest_of(unit)[:8]

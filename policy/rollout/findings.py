@@ -16,8 +16,8 @@ from policy.plan.decide import Decision
 from policy.plan.groups import CurrentGroups, group_refs
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
-from policy.rollout.baseline import ABSENT, all_return, has_changed, newcomers, returns
-from policy.rollout.halt import SAMPLE, Culprits, Failure, Halt, Rendered, Target, halt_of
+from policy.rollout.baseline import ABSENT, all_revert, has_changed, is_revert, newcomers
+from policy.rollout.halt import SAMPLE, WITHDRAWN, Failure, Halt, HaltingTargets, Rendered, Target, halt_of
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.revision import Revision
 from policy.rollout.targets import affects_wave, is_change, is_pruned, is_withdrawn_in_waves, marked_for_wave
@@ -35,7 +35,7 @@ class SurveyedBatch(NamedTuple):
 
 
 class Findings:
-    """Call `note` for each batch, and then `identify`. Afterwards, `follow` keeps the findings up to date."""
+    """Call `note` for each batch, and then `identify`. Afterwards, `update` keeps the findings up to date."""
 
     def __init__(self, intent: Intent, spec: Rollout) -> None:
         self._intent = intent
@@ -48,11 +48,11 @@ class Findings:
         self._replaced: set[str] = set()  # the units in which the change replaces an unhealthy target
         self._unready: set[str] = set()  # the units with a failed target or a render error
         self._recovering: set[str] = set()  # the units with an unhealthy target that has its manifest already
-        self._unrendered: list[Record] = []  # the targets that this revision may have withdrawn
-        self._removing: list[Record] = []  # the targets that an earlier revision has withdrawn
+        self._maybe_withdrawn: list[Record] = []  # the targets that this revision may have withdrawn
+        self._withdrawn_earlier: list[Record] = []  # the targets that an earlier revision has withdrawn
         self._shared: set[Key] = set()  # the targets that several units render
         self._targets: dict[str, list[Target]] = {SHARED: []}  # by unit; empty when the rollout is complete
-        self._unclear: set[str] = set()  # the units with a render error
+        self._units_with_errors: set[str] = set()  # a group or an item could not be rendered
         self._groups: dict[str, str] = {}  # the digest of each group that follows the waves
         self._digest = ""  # of the parent, its ServiceAccount and its shared sources
         self._declared = ""  # of the scope, the ServiceAccount and the groups as they are written
@@ -62,7 +62,7 @@ class Findings:
 
     def note(self, planned: SurveyedBatch) -> None:
         """Record the changes of a plan."""
-        self.follow(planned, ())
+        self.update(planned, ())
         self.problems += planned.problems
         for unit, group in planned.problems:
             for units in (self._changes[group], self._retries[group], self._unready):
@@ -100,8 +100,8 @@ class Findings:
         if self.current_groups.is_immediate(record):
             return
         if is_withdrawn_in_waves(record):
-            self._removing.append(record)
-        self._unrendered += marked_for_wave(record, number)
+            self._withdrawn_earlier.append(record)
+        self._maybe_withdrawn += marked_for_wave(record, number)
 
     def identify(self, records: RecordIndex, parent: str, account: str, sources: Mapping[str, set[tuple[str, str]]]) -> None:
         """Compute the digests, after the last plan.
@@ -109,7 +109,7 @@ class Findings:
         `parent` is the digest of the parent. `sources` has the names and digests of each group's shared sources.
         """
         for key in set(records.of((SHARED,))) - self._shared:
-            self._unrendered += marked_for_wave(records[key], records.latest + 1)
+            self._maybe_withdrawn += marked_for_wave(records[key], records.latest + 1)
         self._records = records
         common = [asdict(self._intent.scope), account]
         specs = {
@@ -122,20 +122,20 @@ class Findings:
             inputs = [parent if _may_read_parent(group) else "", sorted(sources.get(path, ()))]
             self._groups[path] = digest_of([common, specs[path], inputs])
 
-    def follow(self, planned: SurveyedBatch, units: Collection[str] | None) -> None:
+    def update(self, planned: SurveyedBatch, units: Collection[str] | None) -> None:
         """Update the findings with a plan of these units, or of all. Units can join, leave and change without a new revision."""
         units = self.fleet.units if units is None else units
         self.fleet = self.fleet.updated(units, planned.served)
         is_finished = not self._targets
         if is_finished:
             return
-        self._unclear = self._unclear.difference(units).union(unit for unit, _ in planned.problems)
+        self._units_with_errors = self._units_with_errors.difference(units).union(unit for unit, _ in planned.problems)
         found: dict[str, list[Target]] = {unit: [] for unit in planned.served}
         for decision in planned.plan.decisions:
             unit = decision.source.unit
             is_served = unit in found or unit == SHARED
-            is_freed = isinstance(decision.source, Record) and self.current_groups.is_immediate(decision.source)
-            if is_served and not is_freed and decision.source.policy.rollout is Pace.WAVES:
+            is_now_immediate = isinstance(decision.source, Record) and self.current_groups.is_immediate(decision.source)
+            if is_served and not is_now_immediate and decision.source.policy.rollout is Pace.WAVES:
                 found.setdefault(unit, []).append(_target(decision))
 
         for unit in set(units) - {SHARED}:
@@ -148,13 +148,13 @@ class Findings:
         self._changes = {}
         self._retries = {}
         self._payloads = {}
-        self._unrendered = []
-        self._removing = []
+        self._maybe_withdrawn = []
+        self._withdrawn_earlier = []
 
     def revision(self, before: Progress, previous: "Findings | None" = None) -> Revision:
         """The revision that was planned. A unit that has joined the same scope since the `previous` findings does not wait."""
         changing = {path for path in self._groups if self._is_changing(path, before)}
-        removals = self.withdrawn(before) + [record for record in self._removing if record.unit in before.pending]
+        removals = self.withdrawn(before) + [record for record in self._withdrawn_earlier if record.unit in before.pending]
         removing = {record.unit for record in removals}
         outdated = self.fleet.units & removing.union(*(self._changes.get(path, ()) for path in changing))
         if previous is not None and not _selects_more(self._intent, previous._intent):
@@ -186,24 +186,27 @@ class Findings:
             wanted[unit][key] = payload
 
         reverted = {
-            unit for unit, payloads in wanted.items() if returns(unit, payloads, self._records, before.digests.unit_baselines)
+            unit for unit, payloads in wanted.items() if is_revert(unit, payloads, self._records, before.digests.unit_baselines)
         }
         if SHARED in wanted and SHARED not in reverted:
             return frozenset()
         unknown = {unit for unit, group in self.problems if group in groups}
         if not unknown:
-            reverted |= self._followers(before, wanted)
+            reverted |= self._reverting_newcomers(before, wanted)
         return self.fleet.units - (outdated - reverted) - unknown
 
-    def _followers(self, before: Progress, wanted: Mapping[str, Mapping[Key, str]]) -> set[str]:
-        """A newcomer has no baselines. It follows if all other units return to theirs, and they render each of its groups."""
+    def _reverting_newcomers(self, before: Progress, wanted: Mapping[str, Mapping[Key, str]]) -> set[str]:
+        """The units that got their first targets during the rollout, and that revert together with the others.
+
+        They have no baselines. They revert if all other units return to their baselines, and render each of their groups too.
+        """
         unit_baselines = before.digests.unit_baselines
         new = newcomers(self.fleet.units, self._records, unit_baselines)
         others = self.fleet.units - new - before.backlog.joined
-        if not (new and others and all_return(others, wanted, self._records, unit_baselines)):
+        if not (new and others and all_revert(others, wanted, self._records, unit_baselines)):
             return set()
-        proven = {"", *(target.group for target in self._targets_of(others))}  # a withdrawn target has no group
-        return {unit for unit in new if all(target.group in proven for target in self._targets_of([unit]))}
+        reverted_groups = {WITHDRAWN, *(target.group for target in self._targets_of(others))}
+        return {unit for unit in new if all(target.group in reverted_groups for target in self._targets_of([unit]))}
 
     def _is_changing(self, path: str, before: Progress) -> bool:
         """Whether some unit may not have received this version of a group."""
@@ -223,11 +226,11 @@ class Findings:
     def withdrawn(self, before: Progress) -> list[Record]:
         """The records of the targets that this revision withdraws.
 
-        If no group has changed, the cause is a change of their unit.
+        If no group has changed, there are none: a target that is no longer rendered has then left because its unit has changed.
         """
         digests = before.digests
         changed = self._digest != digests.revision and not digests.groups <= set(self._groups.values())
-        return self._unrendered if changed or not digests.declared else []
+        return self._maybe_withdrawn if changed or not digests.declared else []
 
     def changing(self, progress: Progress) -> frozenset[str]:
         """The groups that the rollout changes."""
@@ -263,19 +266,22 @@ class Findings:
         halt = progress.halt
         if halt is None:
             return lambda _decision: False
-        culprits = cache(lambda: self._culprits(halt, progress, records))  # only a new unit needs them
-        return lambda decision: _target(decision) in culprits()
+        halting = cache(lambda: self._halting_targets(halt, progress, records))  # only a new unit needs them
+        return lambda decision: _target(decision) in halting()
 
-    def _culprits(self, halt: Halt, progress: Progress, records: RecordIndex) -> Culprits:
-        """A halt in the last wave names no target, and a large one names only a sample. The failed units show the others."""
+    def _halting_targets(self, halt: Halt, progress: Progress, records: RecordIndex) -> HaltingTargets:
+        """The targets that have halted the rollout.
+
+        A halt in the last wave names no target, and a large one only a sample. The others are then found in the failed units.
+        """
         failed = progress.health.unaccepted & (progress.position.current | progress.position.earlier)
         names = halt.targets
         if not names or len(names) == SAMPLE:
-            units = failed - self._unclear
+            units = failed - self._units_with_errors
             changed = [records[key] for key in records.of(units) if has_changed(records[key])]
             failing = [record for record in changed if not record.ok and affects_wave(record)]
             names |= {_name(record.key) for record in failing or changed}
-        return Culprits.among(list(self._targets_of(halt.units or failed)), names)
+        return HaltingTargets.among(list(self._targets_of(halt.units or failed)), names)
 
     def _failures_of(self, record: Record) -> list[Failure]:
         if record.ok or not affects_wave(record):
@@ -286,7 +292,7 @@ class Findings:
 
     def _sample_units(self, progress: Progress) -> list[str]:
         """The last and the first waiting unit of each stage, and one unit for each waiting change."""
-        stages = [sorted((members & progress.pending) - self._unclear) for members in self.fleet.members.values()]
+        stages = [sorted((members & progress.pending) - self._units_with_errors) for members in self.fleet.members.values()]
         samples: list[str] = []
         for units in reversed(stages):
             samples += units[-1:] + units[:1]
@@ -308,10 +314,12 @@ class Findings:
         waiting = self._waiting_targets(progress, pending)
         newer = {target.place for target in self._waiting_targets(progress, pending & progress.changed)}
         failed = {target.place for target in waiting if target.name in progress.halt.targets} - newer
-        return replace(progress, halt=progress.halt.naming(target.name for target in waiting if target.place not in failed))
+        return replace(
+            progress, halt=progress.halt.with_other_changes(target.name for target in waiting if target.place not in failed)
+        )
 
     def _waiting_targets(self, progress: Progress, units: Iterable[str]) -> list[Target]:
-        groups = {"", *self.changing(progress)}
+        groups = {WITHDRAWN, *self.changing(progress)}
         return [target for target in self._targets_of(units) if target.is_new and target.group in groups]
 
     def _wanted_digests(self, units: Iterable[str]) -> set[str]:
@@ -322,10 +330,11 @@ class Findings:
 
     @property
     def _rendered(self) -> Rendered:
-        return Rendered(set(self._groups.values()), self._targets, self._unclear)
+        return Rendered(set(self._groups.values()), self._targets, self._units_with_errors)
 
 
 def _selects_more(intent: Intent, earlier: Intent) -> bool:
+    """Whether an edit of the scope or of a namespace filter may have added units."""
     known = [(group.namespace_selector, group.namespace_names) for group in earlier.groups]
     return intent.scope != earlier.scope or any(
         (group.namespace_selector, group.namespace_names) not in known for group in intent.groups
@@ -343,9 +352,10 @@ def _replaces_unhealthy(decision: Decision) -> bool:
 
 
 def _may_read_parent(group: Group) -> bool:
-    """Whether an edit of the parent's metadata must follow the waves. A Jinja2 or CEL expression cannot read it without its name.
+    """Whether a group may read the parent, so that an edit of the parent's metadata must follow the waves.
 
-    If all groups counted, each edit of one group would make the others wait too, even during a halt.
+    A Jinja2 or CEL expression needs the word `parent` for that. If all groups counted, each edit of one group would make the
+    others wait too, even during a halt.
     """
     return group.engine is Engine.GOTEMPLATE or "parent" in repr(group)
 
@@ -360,9 +370,9 @@ def _target(decision: Decision) -> Target:
     unit = decision.source.unit
     if desired is None:
         digest = f"{unit}/{digest_of(list(key))}"
-        return Target(_name(key), key.kind, "", digest, digest, decision.writes)
+        return Target(_name(key), key.kind, WITHDRAWN, digest, digest, decision.writes)
     content = digest_of([list(key), desired.manifest | {"metadata": None}])
-    whole = digest_of([desired.digest, _policy(desired.policy)])
+    whole = digest_of([desired.digest, _policy_digest(desired.policy)])
     source = desired.sources[0]
     return Target(
         _name(key), f"{key.kind} {source}", desired.groups[0].path, f"{unit}/{content}", f"{unit}/{whole}", is_change(decision)
@@ -370,11 +380,11 @@ def _target(decision: Decision) -> Target:
 
 
 @lru_cache(maxsize=256)
-def _policy(policy: Policy) -> str:
+def _policy_digest(policy: Policy) -> str:
     return digest_of(list(_stated_fields(policy).values()))
 
 
 def _stated_fields(policy: Policy) -> dict[str, object]:
     """The fields that a rollout distributes. The status stores digests of them, so a further field would restart it."""
-    at_once = ("until", "confirm_deletion", "restart")
-    return {field.name: getattr(policy, field.name) for field in fields(policy) if field.name not in at_once}
+    not_in_waves = ("until", "confirm_deletion", "restart")
+    return {field.name: getattr(policy, field.name) for field in fields(policy) if field.name not in not_in_waves}

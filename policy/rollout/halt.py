@@ -15,12 +15,16 @@ SAMPLE = 20
 """The maximum number of digests or names in each list of a halt."""
 
 
+WITHDRAWN = ""
+"""`Target.group` of a target that no group renders any more."""
+
+
 class Target(NamedTuple):
     """The desired state of one target, in a group that follows the waves. Each digest starts with the unit and a slash."""
 
     name: str  # the kind and the name
     place: str  # the kind and its source in the spec, for a name that differs between units
-    group: str  # its path in the spec; "" if the target is withdrawn
+    group: str  # its path in the spec, or `WITHDRAWN`
     content: str  # a digest without the metadata, which rarely affects health
     whole: str  # a digest of the payload and the policy
     is_new: bool  # it has not been applied or attempted yet
@@ -36,7 +40,7 @@ class Failure(NamedTuple):
 
 @value_class
 class Rendered:
-    """Contains the digests of the groups and the targets that a revision renders, or may render."""
+    """The digests of the groups and the targets that a revision renders. `in` is also true for a unit with a render error."""
 
     groups: Container[str]
     targets: Mapping[str, Sequence[Target]]  # by unit
@@ -90,7 +94,7 @@ class Halt:
         """The waiting units whose digests are stored."""
         return frozenset(filter(None, map(_unit_of, self.failed)))
 
-    def naming(self, waiting: Iterable[str]) -> "Halt":
+    def with_other_changes(self, waiting: Iterable[str]) -> "Halt":
         """The halt with the names of the waiting changes that are not among its failed targets."""
         return replace(self, others=_sample(sorted(set(waiting) - self.targets)))
 
@@ -119,21 +123,21 @@ _LISTS = ("targets", "others", "failed", "related", "groups")
 
 
 @value_class
-class Culprits:
+class HaltingTargets:
     """The targets that have halted a rollout, in a form that also matches those of a new unit."""
 
     names: frozenset[str] = frozenset()
     places: frozenset[str] = frozenset()
-    innocent: frozenset[str] = frozenset()  # the other names, because one place can render several targets
+    other_names: frozenset[str] = frozenset()  # they do not match, although one place can render several targets
 
     @classmethod
-    def among(cls, targets: Sequence[Target], names: frozenset[str]) -> "Culprits":
+    def among(cls, targets: Sequence[Target], names: frozenset[str]) -> "HaltingTargets":
         """Find the places of these names among the targets of some units."""
         places = frozenset(target.place for target in targets if target.name in names)
         return cls(names, places, frozenset(target.name for target in targets) - names)
 
     def __contains__(self, target: Target) -> bool:
-        return target.name in self.names or (target.place in self.places and target.name not in self.innocent)
+        return target.name in self.names or (target.place in self.places and target.name not in self.other_names)
 
 
 def halt_of(failures: Sequence[Failure], waiting: Sequence[Target], groups: Mapping[str, str], changing: Iterable[str]) -> Halt:
@@ -141,39 +145,39 @@ def halt_of(failures: Sequence[Failure], waiting: Sequence[Target], groups: Mapp
 
     If no failing target has changed, the cause is unknown, and every waiting change counts as failed.
     """
-    blamed, related = _blame(failures, waiting)
+    failed_changes, related = _waiting_counterparts(failures, waiting)
     unrendered = {groups[failure.group] for failure in failures if failure.target is None and failure.group in groups}
-    if not blamed and not unrendered:
-        blamed = {target.content: target for target in waiting}
+    if not failed_changes and not unrendered:
+        failed_changes = {target.content: target for target in waiting}
     related += [target.whole for target in waiting]
 
-    paths = {target.group for target in blamed.values()}
+    paths = {target.group for target in failed_changes.values()}
     paths |= {failure.target.group for failure in failures if failure.target}
-    suspects = unrendered | {groups[path] for path in paths & groups.keys()}
-    if not blamed:
-        suspects.update(changing)
+    failed_groups = unrendered | {groups[path] for path in paths & groups.keys()}
+    if not failed_changes:
+        failed_groups.update(changing)
 
     return Halt(
-        targets=_sample(target.name for target in blamed.values()),
-        failed=_sample((*sorted(unrendered), *blamed)),
+        targets=_sample(target.name for target in failed_changes.values()),
+        failed=_sample((*sorted(unrendered), *failed_changes)),
         related=_sample(related),
-        groups=frozenset(suspects),
+        groups=frozenset(failed_groups),
     )
 
 
-def _blame(failures: Sequence[Failure], waiting: Sequence[Target]) -> tuple[dict[str, Target], list[str]]:
+def _waiting_counterparts(failures: Sequence[Failure], waiting: Sequence[Target]) -> tuple[dict[str, Target], list[str]]:
     """The waiting counterparts of the failed targets by digest, and the digests of failed targets whose edit may be a fix."""
-    blamed: dict[str, Target] = {}
+    failed_changes: dict[str, Target] = {}
     related = []
     for failed, _, refused in failures:
         if failed is None:
             continue
         same_name = [target for target in waiting if target.name == failed.name]
         counterparts = same_name or [target for target in waiting if target.place == failed.place]
-        blamed |= {target.whole if refused else target.content: target for target in counterparts}
+        failed_changes |= {target.whole if refused else target.content: target for target in counterparts}
         if refused or not counterparts:
             related.append(failed.whole)
-    return blamed, related
+    return failed_changes, related
 
 
 def _unit_of(digest: str) -> str:

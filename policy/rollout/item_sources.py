@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterable
 
-from policy.rollout.items import MAX_DIGESTS, tag
+from policy.rollout.items import MAX_DIGESTS, short_digest
 from policy.rollout.sections import Items
 
 
@@ -21,12 +21,12 @@ class ItemSources:
 
     def note(self, source: str, content: str, unit: str, group: str) -> bool:
         """An item has read a source. Returns whether the changes of that source follow the waves."""
-        name = tag(source)
+        name = short_digest(source)
         is_shared = self._first_units.setdefault(name, unit) != unit
         if is_shared and len(self._contents) < MAX_DIGESTS:
-            self._contents.setdefault(name, tag(content))
-        if name in self._contents and self._contents[name] != tag(content):
-            self._changes[tag(group)][name] = tag(content)
+            self._contents.setdefault(name, short_digest(content))
+        if name in self._contents and self._contents[name] != short_digest(content):
+            self._changes[short_digest(group)][name] = short_digest(content)
         return name in self._contents
 
     @property
@@ -36,10 +36,10 @@ class ItemSources:
 
     def conclude(self, groups: Collection[str], *, complete: bool) -> None:
         """Compute the revisions, after all units. Only a `complete` rendering shows that a source is no longer read."""
-        present = set(map(tag, groups))
+        present = set(map(short_digest, groups))
         self._revisions = {group: revision for group, revision in self._revisions.items() if group in present}
         for group, changes in self._changes.items():
-            self._revisions[group] = tag([self._revisions.get(group), sorted(changes.items())])
+            self._revisions[group] = short_digest([self._revisions.get(group), sorted(changes.items())])
             self._contents |= changes
         self._changes.clear()
         if complete:
@@ -47,7 +47,7 @@ class ItemSources:
 
     def revision(self, group: str) -> str:
         """It is empty until one of the group's sources changes."""
-        return self._revisions.get(tag(group), "")
+        return self._revisions.get(short_digest(group), "")
 
     def stored(self, ignored: frozenset[str]) -> Items:
         """The value for the status."""

@@ -20,7 +20,7 @@ MAX_DIGESTS = 2000
 """The length of each list in the status."""
 
 
-def tag(name: object) -> str:
+def short_digest(name: object) -> str:
     """A part, a target, a group or a source, as the status stores it."""
     return digest_of(str(name))[:10]
 
@@ -30,17 +30,20 @@ def ignore_list(failures: Collection[tuple[str, str | Key]]) -> frozenset[str]:
     parts = [str(name) for _, name in failures if is_part(str(name))]
     room = max(MAX_DIGESTS // 2, MAX_DIGESTS - len(parts))
     others = _in_turns(((unit, str(name)) for unit, name in failures if not is_part(str(name))), room)
-    return _extended(frozenset(map(tag, others)), parts)
+    return _extended(frozenset(map(short_digest, others)), parts)
 
 
 def ignorable(failures: Collection[tuple[str, str | Key]], stages: Iterable[Set[str]]) -> list[tuple[str, str | Key]]:
-    """The failures of targets and groups that need not halt the next rollout. One unit of the first stage must test it."""
+    """The failures of targets and groups that need not halt the next rollout.
+
+    If every unit of the first stage fails, their failures still count. Otherwise that stage would test nothing.
+    """
     first: Set[str] = next(filter(None, stages), frozenset())
     all_fail = first <= {unit for unit, _ in failures}
     return [(unit, name) for unit, name in failures if unit != SHARED and not (all_fail and unit in first)]
 
 
-def subject_of(target: Desired | Record) -> str:
+def ignore_list_name(target: Desired | Record) -> str:
     """The part that stands for a target on the ignore list. A target that only items share is a part by itself."""
     is_of_items = is_several(target.item) and not is_shared_with_spec(target.item)
     return part_name(target.unit, str(target.key)) if is_of_items else target.part
@@ -49,16 +52,16 @@ def subject_of(target: Desired | Record) -> str:
 def is_on_ignore_list(ignored: frozenset[str], name: str | Key) -> bool:
     """Whether a part, a target or a group is ignored."""
     text = str(name)
-    return not ignored.isdisjoint((_part_tag(text), _unit_tag(text)) if is_part(text) else (tag(text),))
+    return not ignored.isdisjoint((_part_entry(text), _unit_entry(text)) if is_part(text) else (short_digest(text),))
 
 
-def _unit_tag(part: str) -> str:
-    """It stands for all parts of the same unit."""
-    return f"{tag(split_part(part)[0])[:8]}/"
+def _unit_entry(part: str) -> str:
+    """The entry of the ignore list that stands for all parts of the same unit."""
+    return f"{short_digest(split_part(part)[0])[:8]}/"
 
 
-def _part_tag(part: str) -> str:
-    return _unit_tag(part) + tag(part)[:8]
+def _part_entry(part: str) -> str:
+    return _unit_entry(part) + short_digest(part)[:8]
 
 
 def _in_turns(names: Iterable[tuple[str, str]], limit: int) -> Iterable[str]:
@@ -101,7 +104,7 @@ def parts_that_count(records: Iterable[Record], present: ItemDigests, *, is_runn
 
 def _extended(ignored: frozenset[str], parts: Iterable[str]) -> frozenset[str]:
     """If the list overflows, the units with the most entries each get one entry for all their parts."""
-    added = {_part_tag(part) for part in parts if not is_on_ignore_list(ignored, part)}
+    added = {_part_entry(part) for part in parts if not is_on_ignore_list(ignored, part)}
     if len(ignored) + len(added) <= MAX_DIGESTS:
         return ignored | added
 

@@ -68,8 +68,8 @@ def halt_remedy(progress: Progress) -> str:
     return "; ".join([*notes, remedy])
 
 
-def halt_parts(progress: Progress, resuming: str) -> tuple[list[str], str]:
-    """The two parts of `halt_remedy`, with these words for a resume."""
+def halt_parts(progress: Progress, how_to_resume: str) -> tuple[list[str], str]:
+    """The notes and the remedy of `halt_remedy`. Each client has its own words for `how_to_resume`."""
     notes = []
     if joined := sorted(progress.backlog.joined):
         notes.append(f"{some(joined)} joined during the halt and did not get the failed targets")
@@ -77,7 +77,7 @@ def halt_parts(progress: Progress, resuming: str) -> tuple[list[str], str]:
         notes.append(f"other changes wait too ({some(others, MAX_NAMES)}), unless their group has policy.rollout: Immediate")
     if progress.health.unaccepted <= progress.health.forbidden:
         return notes, "the rollout continues when this cause is removed"  # a missing permission, or a full quota
-    return notes, f"correct or revert the change, or {resuming}"
+    return notes, f"correct or revert the change, or {how_to_resume}"
 
 
 def missing_targets(records: RecordIndex) -> str:

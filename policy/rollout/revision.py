@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from apis.values import value_class
-from policy.rollout.advance import counted, may_start, next_wave, within
+from policy.rollout.advance import may_start, next_wave, with_summary, without_departed_units
 from policy.rollout.halt import Rendered
 from policy.rollout.progress import EVERY_STAGE, Phase, Progress, Requests, WaitingFor
 from policy.rollout.sections import Position
@@ -32,20 +32,20 @@ class Revision:
     replaced: Units = frozenset()  # those in which an applied target is not healthy, and gets another payload
 
 
-def is_deferred(before: Progress, found: Revision, requests: Requests) -> bool:
+def is_deferred(before: Progress, revision: Revision, requests: Requests) -> bool:
     """Whether the rollout continues with the previous version of its sources.
 
     A revert or an edit is never deferred. Neither is a version that arrives at a manual stage, so that the user promotes it.
     """
-    if not is_starving(before, requests) or found.digest == before.digests.revision:
+    if not is_starving(before, requests) or revision.digest == before.digests.revision:
         return False
 
     fully_promoted = before.is_promoted_by(requests.promote) and requests.promote != before.promotion
-    edited = found.declared != before.digests.declared
+    edited = revision.declared != before.digests.declared
     at_manual_stage = before.waiting_for == WaitingFor.PROMOTION and not before.backlog.superseded
-    reverted = not found.returning.isdisjoint(found.outdated)
+    reverted = not revision.returning.isdisjoint(revision.outdated)
     urgent = fully_promoted or edited or reverted or at_manual_stage
-    return not urgent and before.backlog.overdue <= found.outdated
+    return not urgent and before.backlog.overdue <= revision.outdated
 
 
 def is_starving(progress: Progress, requests: Requests) -> bool:
@@ -54,50 +54,50 @@ def is_starving(progress: Progress, requests: Requests) -> bool:
     return running and progress.backlog.restarts >= MAX_RESTARTS and bool(progress.backlog.overdue)
 
 
-def begin(before: Progress, fleet: Fleet, found: Revision, requests: Requests, *, superseded: bool = False) -> Progress:
+def begin(before: Progress, fleet: Fleet, revision: Revision, requests: Requests, *, superseded: bool = False) -> Progress:
     """The rollout of this revision. The caller stores it before the first write. It is `superseded` if a newer one waits."""
-    progress = _with_revision(within(before, fleet), found, superseded=superseded)
-    same_groups = bool(before.digests.declared) and found.groups == before.digests.groups
-    if found.digest == before.digests.revision or same_groups:
-        return _with_reverts(progress, found)
+    progress = _with_revision(without_departed_units(before, fleet), revision, superseded=superseded)
+    same_groups = bool(before.digests.declared) and revision.groups == before.digests.groups
+    if revision.digest == before.digests.revision or same_groups:
+        return _with_reverts(progress, revision)
 
-    fixed = _is_fixed(progress, before, found)
-    if fixed or not found.same_output:
+    fixed = _fixes_halt(progress, before, revision)
+    if fixed or not revision.same_output:
         progress = _as_new_change(progress)
 
-    reaches_more_units = before.phase is not Phase.HALTED and not found.outdated <= progress.pending
+    reaches_more_units = before.phase is not Phase.HALTED and not revision.outdated <= progress.pending
     if fixed or reaches_more_units:
-        edited = found.declared != before.digests.declared
-        progress = _with_reverts(_restart(progress, fleet, found, fixed=fixed, edited=edited), found)
+        edited = revision.declared != before.digests.declared
+        progress = _with_reverts(_restart(progress, fleet, revision, fixed=fixed, edited=edited), revision)
         if may_start(progress, fleet, requests):
             progress = next_wave(progress, fleet)
-        return counted(progress, fleet)
+        return with_summary(progress, fleet)
 
-    pending = found.outdated | progress.backlog.first
+    pending = revision.outdated | progress.backlog.first
     overdue = progress.backlog.overdue & (pending | progress.due)
     backlog = replace(progress.backlog.having(pending), overdue=overdue)
-    return counted(_with_reverts(replace(progress, backlog=backlog), found), fleet)
+    return with_summary(_with_reverts(replace(progress, backlog=backlog), revision), fleet)
 
 
-def _with_reverts(progress: Progress, found: Revision) -> Progress:
+def _with_reverts(progress: Progress, revision: Revision) -> Progress:
     """Select the units that skip the waves. Those that joined during a halt have no baseline, and follow a complete revert."""
     backlog = progress.backlog
-    reverting = found.returning & backlog.pending & (found.outdated | backlog.first)
+    reverting = revision.returning & backlog.pending & (revision.outdated | backlog.first)
     if reverting and backlog.pending <= reverting | backlog.joined:
         reverting = backlog.pending
     return replace(progress, backlog=replace(backlog, reverting=reverting))
 
 
-def _with_revision(progress: Progress, found: Revision, *, superseded: bool) -> Progress:
+def _with_revision(progress: Progress, revision: Revision, *, superseded: bool) -> Progress:
     digests = replace(
         progress.digests,
-        revision=found.digest,
-        declared=found.declared,
-        changing=found.changing,
-        unchanged=found.groups - found.changing,
+        revision=revision.digest,
+        declared=revision.declared,
+        changing=revision.changing,
+        unchanged=revision.groups - revision.changing,
     )
     backlog = replace(progress.backlog, superseded=superseded)
-    halt = progress.halt and progress.halt.within(found.rendered)
+    halt = progress.halt and progress.halt.within(revision.rendered)
     return replace(progress, digests=digests, backlog=backlog, halt=halt)
 
 
@@ -111,40 +111,44 @@ def _as_new_change(progress: Progress) -> Progress:
     )
 
 
-def _is_fixed(progress: Progress, before: Progress, found: Revision) -> bool:
+def _fixes_halt(progress: Progress, before: Progress, revision: Revision) -> bool:
     failed = progress.health.unaccepted
     if before.phase is not Phase.HALTED:
         return False
     if before.halt is None:
-        retried = found.retried & found.unready
-        return is_fixed_without_halt(failed, progress.pending, outdated=found.outdated, retried=retried, replaced=found.replaced)
-    return before.halt.is_fixed(found.rendered, edited=found.declared != before.digests.declared, failing=failed <= found.unready)
+        retried = revision.retried & revision.unready
+        return is_fixed_without_halt(
+            failed, progress.pending, outdated=revision.outdated, retried=retried, replaced=revision.replaced
+        )
+    return before.halt.is_fixed(
+        revision.rendered, edited=revision.declared != before.digests.declared, failing=failed <= revision.unready
+    )
 
 
-def _restart(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, edited: bool) -> Progress:
+def _restart(progress: Progress, fleet: Fleet, revision: Revision, *, fixed: bool, edited: bool) -> Progress:
     """Restart the rollout before its first wave.
 
-    The health of units with the previous change still counts, unless it is fixed.
+    The health of the units with the previous change still counts, unless the new revision has `fixed` a halt.
     """
-    first = _first_units(progress, fleet, found, fixed=fixed, edited=edited) & fleet.units
-    forgiven = progress.failures & found.retried
+    first = _first_units(progress, fleet, revision, fixed=fixed, edited=edited) & fleet.units
+    retrying = progress.failures & revision.retried
     if fixed or edited:
-        forgiven |= first
+        retrying |= first
 
-    failures = frozenset() if progress.phase is Phase.COMPLETE else (progress.failures & fleet.units) - forgiven
-    earlier = frozenset() if fixed else (progress.position.earlier | progress.applied) - forgiven
+    failures = frozenset() if progress.phase is Phase.COMPLETE else (progress.failures & fleet.units) - retrying
+    earlier = frozenset() if fixed else (progress.position.earlier | progress.applied) - retrying
     health = replace(
         progress.health.with_timers_of(earlier),
         failures=failures,
         accepted=progress.health.accepted & failures,
         forbidden=progress.health.forbidden & failures,
-        recovering=found.recovering,
+        recovering=revision.recovering,
     )
 
-    left_behind = progress.backlog.overdue or progress.pending | progress.due
-    overdue = frozenset() if fixed else left_behind & found.outdated
+    still_waiting = progress.backlog.overdue or progress.pending | progress.due
+    overdue = frozenset() if fixed else still_waiting & revision.outdated
     restarts = _count_restart(progress) if overdue and not edited else 0
-    backlog = replace(progress.backlog.having(found.outdated | first), first=first, overdue=overdue, restarts=restarts)
+    backlog = replace(progress.backlog.having(revision.outdated | first), first=first, overdue=overdue, restarts=restarts)
 
     return replace(
         progress,
@@ -165,7 +169,7 @@ def _count_restart(progress: Progress) -> int:
     return progress.backlog.restarts + 1
 
 
-def _first_units(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bool, edited: bool) -> Units:
+def _first_units(progress: Progress, fleet: Fleet, revision: Revision, *, fixed: bool, edited: bool) -> Units:
     """The units that precede the others of their stage.
 
     An interrupted wave has not passed, so the next wave contains only units that already have the change. An edit may fix a unit
@@ -175,10 +179,10 @@ def _first_units(progress: Progress, fleet: Fleet, found: Revision, *, fixed: bo
         return progress.position.current | progress.health.unaccepted
 
     changed = (progress.position.earlier | progress.applied) - progress.failures
-    first = progress.backlog.first | (changed & found.unready & found.outdated if edited else frozenset())
+    first = progress.backlog.first | (changed & revision.unready & revision.outdated if edited else frozenset())
 
-    stage = fleet.stage_of(found.outdated)
-    again = next(fleet.waves(changed & found.outdated & fleet.members[stage]), frozenset())
+    stage = fleet.stage_of(revision.outdated)
+    again = next(fleet.waves(changed & revision.outdated & fleet.members[stage]), frozenset())
     if again:
         return first if fleet.batch_size(stage) >= len(fleet.members[stage]) else first | again
-    return first | progress.applied if fleet.rank(progress.applied) <= fleet.rank(found.outdated) else first
+    return first | progress.applied if fleet.rank(progress.applied) <= fleet.rank(revision.outdated) else first

@@ -15,7 +15,7 @@ from policy.rollout.progress import Phase, Progress, Requests, WaitingFor
 
 _NOT_BLOCKING = (Reason.FAILED, Reason.UNHEALTHY, Reason.ROLLOUT_HALTED)
 _UNOBSERVED = "the controller has not observed the latest change: check that it runs, and run this command again"
-_AFTER_AN_EDIT = "if you have just edited a source, run this command again"
+_RETRY_AFTER_EDIT = "if you have just edited a source, run this command again"
 
 
 @value_class
@@ -40,9 +40,8 @@ def is_current(parent: Parent) -> bool:
         progress.is_resumed_by(requests.resume)
         or progress.is_promoted_by(requests.promote)
         or (pausable and requests.paused != (progress.waiting_for == WaitingFor.RESUME))
-        or (
-            pausable and not progress.position.wave and not progress.waiting_for
-        )  # a new change that the controller has not checked yet
+        # The controller has not checked a new change yet.
+        or (pausable and not progress.position.wave and not progress.waiting_for)
     )
     return _is_observed(parent) and (not unanswered or bool(obstacle(parent)))
 
@@ -55,7 +54,7 @@ def promote(parent: Parent, *, full: bool = False, change: str | None = None) ->
     _check_not_halted(parent)
     if not progress.full_promotion:
         state = "the rollout is complete" if progress.phase is Phase.COMPLETE else "the last wave has started"
-        message = f"{state}, so there is nothing to promote: {_AFTER_AN_EDIT}"
+        message = f"{state}, so there is nothing to promote: {_RETRY_AFTER_EDIT}"
         if full:
             return Action(message)
         raise _refusal(parent, message)
@@ -69,8 +68,8 @@ def promote(parent: Parent, *, full: bool = False, change: str | None = None) ->
     if not progress.promotion:
         wait = f"follow them with `{command('status', parent)}` and promote later"
         raise _refusal(parent, f"the updated targets are not healthy yet: {wait}, or {skip}")
-    did = "ended the interval for" if progress.waiting_for == WaitingFor.INTERVAL else "promoted"
-    return Action(f"{did} the change {progress.digests.rendered}", {PROMOTE_ROLLOUT: progress.promotion})
+    outcome = "ended the interval for" if progress.waiting_for == WaitingFor.INTERVAL else "promoted"
+    return Action(f"{outcome} the change {progress.digests.rendered}", {PROMOTE_ROLLOUT: progress.promotion})
 
 
 def promotion_result(before: Parent, after: Parent, value: str) -> str:
@@ -154,10 +153,10 @@ def obstacle(parent: Parent) -> str:
     return ""
 
 
-def _check_change(parent: Parent, change: str | None, done: str) -> None:
+def _check_change(parent: Parent, change: str | None, participle: str) -> None:
     if change is not None and change != (present := _active_progress(parent).digests.rendered):
         review = f"review it with `{command('status', parent)}`, and pass its ID"
-        raise _refusal(parent, f"nothing was {done}: the present change is {present}, not {change!r}: {review}")
+        raise _refusal(parent, f"nothing was {participle}: the present change is {present}, not {change!r}: {review}")
 
 
 def _check_not_halted(parent: Parent) -> None:

@@ -186,7 +186,7 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
     record = attributed(record, desired)
     return replace(
         record.orphaning() if desired.policy.deletion is Deletion.ORPHAN else record,
-        change=_without_consent(record),
+        change=_without_confirmation(record),
         item_digest=desired.item_digest,
         ok=(record.ok or record.reason in (Reason.PRUNE_BLOCKED, Reason.CONFIRMATION_PENDING)) and not drifted,
         reason=Reason.ROLLOUT_PENDING,
@@ -195,7 +195,7 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
     )
 
 
-def _without_consent(record: Record) -> PendingChange | None:
+def _without_confirmation(record: Record) -> PendingChange | None:
     """A target is wanted again, so a later removal needs its own confirmation and its own wait."""
     change = withdrawal(record)
     return record.change if change is None else change._replace(confirmed="", missing="", transfer_since="", next_parents=())
@@ -225,7 +225,7 @@ def lacks_manifest(record: Record) -> bool:
 
 
 def is_broken(record: Record) -> bool:
-    """Whether a target fails for a reason that its namespace can cause. A refusal for an item is that item's failure."""
+    """Whether a target fails for a reason that its namespace can cause. A refused apply counts for its item, if any."""
     if record.ok or not affects_wave(record) or (record.item and lacks_manifest(record)):
         return False
     return record.reason not in (Reason.UNAVAILABLE, Reason.STALE, Reason.AWAITING_RESTORE)

@@ -23,9 +23,9 @@ from policy.rollout.item_sources import ItemSources
 from policy.rollout.items import (
     ignorable,
     ignore_list,
+    ignore_list_name,
     is_on_ignore_list,
     parts_that_count,
-    subject_of,
     with_edited,
     with_outdated,
 )
@@ -173,7 +173,7 @@ class Survey(Findings):
 
     def can_halt(self, problem: UnitProblem, recorded_parts: Container[str]) -> bool:
         """Whether a render problem can halt the rollout. An item that failed before, or never had a target, cannot."""
-        if self._ignores(_ignore_list_name(problem)):
+        if self._ignores(_name_of_problem(problem)):
             return False
         return not problem.item or problem.part in recorded_parts
 
@@ -186,7 +186,7 @@ class Survey(Findings):
             return True  # its item has never worked
         if not is_leaving and not lacks_manifest(record):
             return False  # it has received the change, so its health always counts
-        if self._ignores(subject_of(record)):
+        if self._ignores(ignore_list_name(record)):
             return True  # it failed before the rollout, or its item was edited since
         # If the fields that select the items have changed, the rollout itself may have withdrawn the target.
         may_be_deselected = is_leaving and ItemDigest.parse(record.item_digest).selection not in self._selections
@@ -207,10 +207,10 @@ class Survey(Findings):
 
 def item_and_copy_failures(problems: Iterable[UnitProblem], records: RecordIndex) -> list[tuple[str, str | Key]]:
     """The unit and the name of each item or copy that fails by itself. These failures must not stop a rollout."""
-    unapplied = ((record.unit, subject_of(record)) for record in records.failed.values() if lacks_manifest(record))
+    unapplied = ((record.unit, ignore_list_name(record)) for record in records.failed.values() if lacks_manifest(record))
     refused = [(unit, name) for unit, name in unapplied if is_part(name)]
     unrendered = (problem for problem in problems if problem.only or problem.item)
-    return [*refused, *((problem.unit, _ignore_list_name(problem)) for problem in unrendered)]
+    return [*refused, *((problem.unit, _name_of_problem(problem)) for problem in unrendered)]
 
 
 def target_and_group_failures(problems: Iterable[UnitProblem], failed: Iterable[Record]) -> list[tuple[str, str | Key]]:
@@ -223,7 +223,7 @@ def _group_in_unit(problem: UnitProblem) -> str:
     return f"{problem.group.path} {problem.unit}"
 
 
-def _ignore_list_name(problem: UnitProblem) -> str | Key:
+def _name_of_problem(problem: UnitProblem) -> str | Key:
     return problem.only or problem.part
 
 

@@ -25,7 +25,7 @@ from policy.plan.changes import with_record
 from policy.plan.decide import Decision
 from policy.plan.order import Plan
 from policy.plan.ownership.restore import is_restored
-from policy.rollout.advance import Evidence, advance, next_check, passes, time_left, with_joined
+from policy.rollout.advance import Evidence, advance, ends_wave, next_check, time_left, with_joined
 from policy.rollout.baseline import with_baseline, with_unit_baselines, without_baseline
 from policy.rollout.blocked import AccessWaves
 from policy.rollout.history import with_cause, with_result
@@ -49,10 +49,10 @@ class Waves:
         self._state = state
         self.reads = Reads()
         self._requests = Requests.of(state.parent.annotations)
-        self._creates: set[Slot] = set()
+        self._withheld_creates: set[Slot] = set()
         self._waiting: Waiting | None = None
         self._forecast: tuple[Progress, Fleet] | None = None
-        self._fresh = False  # the parent had no rollout in its status: it is new, or restored
+        self._had_no_rollout = False  # in its status, so the parent is new or restored
 
     async def resume(self, units: frozenset[str] | None) -> frozenset[str] | None:
         """The requested units, the units of a wave that has just started, and the units that are about to time out.
@@ -80,14 +80,14 @@ class Waves:
             await self._update_baselines(stored, Progress())
             return
 
-        continued = None
+        continued_survey = None
         problems = list(state.last_plan.all_problems())
         if stored.phase is Phase.COMPLETE:
             stored = _with_ignore_list(
                 stored, stored.items.ignore_list or ignore_list(item_and_copy_failures(problems, state.records))
             )
         elif previous and previous.is_of(intent):
-            continued = previous
+            continued_survey = previous
         elif previous:
             # The spec was edited during the rollout. Items that work again leave the ignore list, so that they can halt it.
             failing = item_and_copy_failures(problems, state.records) + target_and_group_failures(
@@ -95,18 +95,19 @@ class Waves:
             )
             still_failing = [(unit, name) for unit, name in failing if is_on_ignore_list(stored.items.ignore_list, name)]
             stored = _with_ignore_list(stored, ignore_list(still_failing))
-        self._fresh = self._fresh or not stored.digests.revision
-        survey = await self._survey(intent, intent.rollout, self.reads, stored, continued)
+        self._had_no_rollout = self._had_no_rollout or not stored.digests.revision
+        survey = await self._survey(intent, intent.rollout, self.reads, stored, continued_survey)
         superseded = False
-        found = survey.revision(stored, previous)
-        kept = previous.kept_reads if previous else {}
-        if kept and is_deferred(stored, found, self._requests):
-            reads = dict(kept)
-            earlier = await self._survey(intent, intent.rollout, reads, stored, continued)
-            same = earlier.revision(stored, previous)
-            if same.groups == stored.digests.groups:
-                survey = earlier
-                found = same
+        revision = survey.revision(stored, previous)
+        kept_reads = previous.kept_reads if previous else {}
+        # A source changes too often for the last units to be reached, so the rollout continues with its previous content.
+        if kept_reads and is_deferred(stored, revision, self._requests):
+            reads = dict(kept_reads)
+            earlier_survey = await self._survey(intent, intent.rollout, reads, stored, continued_survey)
+            earlier_revision = earlier_survey.revision(stored, previous)
+            if earlier_revision.groups == stored.digests.groups:
+                survey = earlier_survey
+                revision = earlier_revision
                 self.reads = reads
                 superseded = True
 
@@ -114,7 +115,7 @@ class Waves:
             survey.ignore(survey.ignore_list_for(problems, state.records))
         withdrawn = survey.withdrawn(stored)
         state.put_all({record.key: record for record in withdrawn})
-        progress = survey.with_blocked_changes(begin(stored, survey.fleet, found, self._requests, superseded=superseded))
+        progress = survey.with_blocked_changes(begin(stored, survey.fleet, revision, self._requests, superseded=superseded))
         progress = survey.with_halt(progress, state.records, survey.problems)  # release 0.2.0 stored only the phase
         progress = with_cause(stored, progress, survey.sources, state.parent.generation, self._ctx.clock.now())
         await self._update_baselines(stored, progress)
@@ -136,7 +137,10 @@ class Waves:
                 self._state.put(key, update(record))
 
     async def forecast(self, intent: Intent, reads: Reads) -> Callable[[Decision], bool]:
-        """Whether a decision would wait for a wave. The first wave counts as started, and so do those of `pace_access`."""
+        """A test of whether a decision would wait for a wave. It stores nothing.
+
+        The first wave counts as started, and so do the waves that `pace_access` has started.
+        """
         if intent.rollout is None:
             return lambda _decision: False
         stored = Progress.of(self._state.inventory.status)
@@ -225,11 +229,13 @@ class Waves:
         tenants = proposal.selection.tenants or (proposal.tenancy.tenants if proposal.tenancy else ())
         if rollout.progress.phase is not Phase.COMPLETE:
             survey.ignore_edited(proposal)
-        survey.follow(survey.planned(proposal), units)
+        survey.update(survey.planned(proposal), units)
         groups = survey.changing(rollout.progress)
         progress = rollout.progress
         halted = survey.halted(progress, self._state.records)
-        self._waiting = Waiting(progress, survey.fleet.units, tenants, groups, survey.current_groups, self._creates, halted)
+        self._waiting = Waiting(
+            progress, survey.fleet.units, tenants, groups, survey.current_groups, self._withheld_creates, halted
+        )
 
     def postpones(self, decision: Decision) -> bool:
         """Whether a decision waits for a later wave."""
@@ -241,7 +247,7 @@ class Waves:
         if state.rollout is None or not (state.rollout.progress.pending or state.rollout.progress.halt):
             return plan
         decisions = []
-        restored = self._fresh and is_restored(state.parent)
+        restored = self._had_no_rollout and is_restored(state.parent)
         for decision in plan.decisions:
             if not self.postpones(decision):
                 decisions.append(decision)
@@ -251,7 +257,7 @@ class Waves:
             state.put(key, pending_record(decision, plan.owner, restored=restored))
             state.health.pop(key, None)
             if record is None or not record.uid:
-                self._creates.add(Slot.of(decision.source))
+                self._withheld_creates.add(Slot.of(decision.source))
         return plan.having(decisions)
 
     async def report(self, save: Save) -> Result:
@@ -266,10 +272,10 @@ class Waves:
         survey = rollout.survey
         before = rollout.progress
         if before.halt:
-            before = with_joined(before, survey.fleet.units.intersection(slot.unit for slot in self._creates))
+            before = with_joined(before, survey.fleet.units.intersection(slot.unit for slot in self._withheld_creates))
         evidence = self._evidence(rollout)
         after = advance(before, survey.fleet, evidence, self._requests, ctx.clock.now())
-        if passes(before, after):
+        if ends_wave(before, after):
             failures = await self._read_again(before, result)
             for unit, problem in failures.items():
                 result.merge(retry(state, unit, [problem]))
@@ -293,7 +299,7 @@ class Waves:
             survey.kept_reads = {}
             result.requeue_after(WHOLE, 0.0 if before.backlog.superseded else None)
 
-        may_be_restoring = self._fresh and bool(self._creates)
+        may_be_restoring = self._had_no_rollout and bool(self._withheld_creates)
         if may_be_restoring and after.pending:
             result.requeue_after(WHOLE, SOON)  # before their kind is watched, restored targets look absent
         result.requeue_after(NO_UNIT, next_check(after, survey.fleet.spec, evidence, ctx.clock.now()))
@@ -342,7 +348,7 @@ class Waves:
         return Evidence(unready, {unit: parse_time(time) for time, unit in applies})
 
     async def _read_again(self, progress: Progress, result: Result) -> dict[str, Problem]:
-        """Read the current wave. For the earlier ones, a watch is enough. Returns the problems by unit."""
+        """Read the health of the current wave again. For the earlier waves, a watch is enough. Returns the problems by unit."""
         state = self._state
         checks = HealthChecks(self._ctx, state, owner_of(state.parent, state.last_plan.identity))
         checks.repeat(state.records.of((*progress.position.current, SHARED)), trust_watch=False)
@@ -356,7 +362,7 @@ class Waves:
         result = Result()
         if progress.phase is not Phase.PROGRESSING or not self._state.health or not self._ctx.scheduler.unwatched(self._state):
             return result
-        unconfirmed = {unit: evidence.unconfirmed[unit] for unit in evidence.settles(progress, now)}
+        unconfirmed = {unit: evidence.unconfirmed[unit] for unit in evidence.seconds_for_status(progress, now)}
         for unit, since in (unconfirmed | dict(progress.health.unhealthy)).items():
             result.requeue_after(unit, min(max((now - since).total_seconds() / 2, SOON), POLL_PERIOD))
         result.requeue_after(WHOLE, POLL_PERIOD if progress.waiting_for == WaitingFor.INTERVAL else None)

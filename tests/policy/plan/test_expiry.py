@@ -54,7 +54,7 @@ def test_a_target_record_stores_the_end():
 
 def test_the_end_is_not_in_the_digests_that_a_rollout_stores():
     """Another digest of the same policy would count as an edit after an upgrade."""
-    assert findings._policy(Policy(condition="true", merge_lists=(".a",))) == "ef3e1d8a179467fe"
+    assert findings._policy_digest(Policy(condition="true", merge_lists=(".a",))) == "ef3e1d8a179467fe"
 
 
 CLAIM = build.want(kind="PersistentVolumeClaim")

@@ -8,7 +8,7 @@ from apis.intent import Pace, Policy
 from apis.meta import Ref
 from apis.record import Record
 from policy.record_index import RecordIndex
-from policy.rollout.baseline import ABSENT, returns, with_baseline, with_unit_baselines
+from policy.rollout.baseline import ABSENT, is_revert, with_baseline, with_unit_baselines
 
 
 def record(name, payload="1", **fields):
@@ -47,9 +47,9 @@ def test_every_waiting_target_must_return_to_its_baseline(wanted, expected):
     assert len(unit_baselines) == 1
 
     records = index(same, replace(changed, payload="2"), replace(token, payload="2"), record("added"))
-    assert returns("a", {record(name).key: payload for name, payload in wanted.items()}, records, unit_baselines) is expected
+    assert is_revert("a", {record(name).key: payload for name, payload in wanted.items()}, records, unit_baselines) is expected
 
 
 def test_a_removal_is_no_revert_without_baselines():
     """That is so in the first rollout, in a new namespace, and in a rollout that an earlier release has started."""
-    assert not returns("a", {record("app").key: ABSENT}, index(record("app")), frozenset())
+    assert not is_revert("a", {record("app").key: ABSENT}, index(record("app")), frozenset())

@@ -17,7 +17,7 @@ from policy.plan.changes import numbered
 from policy.plan.decide import Decision, Item, Owner, Verb
 from policy.plan.order import Plan
 from policy.record_index import RecordIndex
-from policy.rollout.advance import Evidence, advance, passes
+from policy.rollout.advance import Evidence, advance, ends_wave
 from policy.rollout.findings import Findings, SurveyedBatch
 from policy.rollout.progress import Progress, Requests
 from policy.rollout.revision import begin, is_deferred, is_starving
@@ -116,7 +116,7 @@ class World:
         waiting = Waiting(before, findings.fleet.units, {"solar"}, findings.changing(before), findings.current_groups)
         self._execute(self._planned(secret).plan, waiting)
         after = advance(before, findings.fleet, self._evidence(), self.requests, self.now)
-        if passes(before, after):
+        if ends_wave(before, after):
             self.seen_down = set(self.down)
             after = advance(before, findings.fleet, self._evidence(), self.requests, self.now)
         after = findings.with_halt(after, self.records, ())
