@@ -222,7 +222,7 @@ class Triggers:
         # A running reconcile may have selected the previous units, which its state does not show yet.
         # Nor does the state of a parent that has been blocked since its edit, or since the controller's start.
         running = uid in self.queue.running
-        unplanned = state is not None and not state.is_covered
+        unplanned = state is not None and not state.is_fully_reconciled
         tenancies = (change.now, change.before) if running or unplanned else (change.now,)
         tenants = change.tenants_seen_by(scope, last, tenancies)
         units_known = state is not None and (last.covered or running)
@@ -443,7 +443,7 @@ def _depends_on_members(intent: Intent, state: ParentState | None) -> bool:
     """Whether a parent of scope Tenant reads items in the Tenants' namespaces, or may keep targets of a previous scope."""
     if any(group.for_each for group in intent.groups):
         return True
-    return state is not None and (not state.is_covered or bool(state.leaving))
+    return state is not None and (not state.is_fully_reconciled or bool(state.leaving))
 
 
 def _sees_tenant(scope: Scope, tenancy: Tenancy, name: str) -> bool:

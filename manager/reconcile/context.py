@@ -133,7 +133,7 @@ class ReconcileContext:
     impersonation: Impersonation | None = None  # only a controller checks it
 
     def without_delay(self) -> "ReconcileContext":
-        """This context for removals that do not wait for another parent to adopt the target."""
+        """This context without `patience`: the delay in which another parent can adopt a target before its removal."""
         return replace(self, settings=replace(self.settings, patience=0.0))
 
 

@@ -41,7 +41,8 @@ from policy.removal.budget import Pruned, interrupted_removals
 from policy.removal.confirmations import confirmed_records
 from policy.removal.evidence import NO_APPLIES
 
-_STILL_REVOKES = (Reason.DEPENDENCY_NOT_READY, Reason.DEPENDENCY_CYCLE, Reason.IMPERSONATION_FAILED)
+_CAN_STILL_RENDER = (Reason.DEPENDENCY_NOT_READY, Reason.DEPENDENCY_CYCLE, Reason.IMPERSONATION_FAILED)
+"""A parent that is blocked for one of these reasons is still rendered, to find its withdrawn access."""
 
 
 class ResourceReconciler:
@@ -69,9 +70,9 @@ async def reconcile(
     """
     interruption = Interruption(ctx.scheduler, state)
     async with revoking_if_slow(ctx, state, interruption) as revoked:
-        postponed = await accept_request(ctx, state)
+        request_retry = await accept_request(ctx, state)
         result = await _reconcile(ctx, state, None if state.request.running else units, hooks, interruption)
-    result.merge(postponed)
+    result.merge(request_retry)
     result.merge(revoked)
     return result
 
@@ -80,7 +81,7 @@ async def _reconcile(ctx: ReconcileContext, state: ParentState, units: Units, ho
     parent = state.parent
     waves = Waves(ctx, state)
     units = await waves.resume(units)
-    if units is None or not state.is_covered:
+    if units is None or not state.is_fully_reconciled:
         await record_choices(ctx, state)
 
     if parent.deleting or not parent.cordoned:
@@ -105,14 +106,14 @@ async def _run_steps(
         await save_status(ctx, state, hooks, working=True)
         interruption.see(state.inventory.after(state.parent))  # the response can be ahead of the watch
 
-    denial = await _impersonation_problem(ctx, state) if units is None or not state.is_covered else None
+    denial = await _impersonation_problem(ctx, state) if units is None or not state.is_fully_reconciled else None
     try:
         intent = await _prepare(ctx, state, hooks, denial)
     except Problem as problem:
         return await _report_blocked(ctx, state, hooks, problem, interruption)
 
     requested = requested_units(state, intent, ctx.scheduler.plan_context(state.parent).tenancy, units)
-    is_overdue, pruned = state.has_uncounted, state.pruned
+    status_lagged, pruned = state.status_lags, state.pruned
     steps = Steps(ctx, state, intent, waves, save, requested)
     extent = Extent.ALL_IN_BATCHES if steps.requested is None else Extent.REQUESTED
     report = await Loop(ctx.scheduler, state, steps.perform, interruption.is_due, extent).run()
@@ -125,8 +126,8 @@ async def _run_steps(
             await steps.revoke()
             if report.repeat:
                 steps.result.requeue(WHOLE)
-            if not is_overdue and ctx.scheduler.has_backlog(state.parent) and _has_only_grown(steps, pruned):
-                steps.result.requeue(NO_UNIT)  # a new namespace first gets the targets of the other parents
+            if not status_lagged and ctx.scheduler.has_backlog(state.parent) and _has_only_grown(steps, pruned):
+                steps.result.requeue(NO_UNIT)  # the status is written later, after the other parents' targets
                 return steps.result
             return await _report_completed(ctx, state, hooks, waves, steps.result)
         case Failed(error):
@@ -143,7 +144,7 @@ def _has_only_grown(steps: Steps, pruned: tuple[Pruned, ...]) -> bool:
     is_plain = steps.requested is not None and state.rollout is None and state.ready[0] == "True"
     has_problems = state.records.failed or state.revocations or any(state.last_plan.all_problems())
     has_removals = state.leaving or state.pruned != pruned
-    return state.has_uncounted and is_plain and not (has_problems or has_removals or steps.result.after)
+    return state.status_lags and is_plain and not (has_problems or has_removals or steps.result.after)
 
 
 def _may_never_prune(report: Report) -> bool:
@@ -163,7 +164,7 @@ async def _report_completed(ctx: ReconcileContext, state: ParentState, hooks: Ho
     if not result.is_repeated:
         state.note_answered()
     result.merge(await waves.report(partial(save_status, ctx, state, hooks, working=unfinished)))
-    state.note_covered()
+    state.note_fully_reconciled()
     state.note_completed()
     state.use_saved_parent()
     return result
@@ -222,7 +223,7 @@ async def _report_blocked(
     Targets in namespaces that have left the scope are still pruned. Neither a dependency nor a denied impersonation delays
     withdrawn access, which the controller may be able to revoke itself.
     """
-    forecast = await forecast_bindings(ctx, state, can_render=problem.reason in _STILL_REVOKES)
+    forecast = await forecast_bindings(ctx, state, can_render=problem.reason in _CAN_STILL_RENDER)
     request = PlanRequest(ctx.clock.now(), recent=state.pruned)
     plan_ctx = ctx.scheduler.plan_context(state.parent)
     proposal = await propose_outside(plan_ctx, state.parent, state.records, request, forecast.removals)
@@ -234,7 +235,9 @@ async def _report_blocked(
     result = retry(state, WHOLE, [problem])
     unfinished, requeues = await prune_bindings_of_people(ctx, state, forecast, inside, save, interruption.is_due)
     result.merge(requeues)
-    result.merge(await prune(ctx, state, outside, save, NO_APPLIES, stopped=interruption.is_due, planned=plan_ctx.tenancy))
+    result.merge(
+        await prune(ctx, state, outside, save, NO_APPLIES, stopped=interruption.is_due, planned_tenancy=plan_ctx.tenancy)
+    )
     if interruption.is_due():
         return await _report_interrupted(ctx, state, hooks)
 

@@ -14,6 +14,7 @@ TIMER_SLACK = 0.01
 """Seconds by which a timer may fire early."""
 
 POLL_CAP = 30.0
+"""The maximum seconds between two checks of a wait that no event ends."""
 
 _AFTER_DELAY = (Reason.HANDOVER_PENDING, Reason.CONFIRMATION_PENDING, Reason.CONTENTS_PENDING)
 """The reasons that a removal gets only after its delay."""
@@ -48,7 +49,7 @@ class Retries:
         self.attempts.pop(unit, None)
 
     def reset_unchanged(self, earlier: Mapping[str, int], units: Iterable[str]) -> None:
-        """Forget the failures of those units that have not failed again. A deleted item has no target whose write would."""
+        """Forget the failures of those units that have not failed again. A deleted item has no write that would do so."""
         for unit in units:
             if self.attempts.get(unit) == earlier.get(unit):
                 self.reset(unit)

@@ -20,7 +20,7 @@ from policy.tenancy import Tenancy, select
 
 def requested_units(state: ParentState, intent: Intent, world: Tenancy, triggered: Units) -> Units:
     """The units to begin with. Single units are enough only after a full reconcile of this generation."""
-    if triggered is None or not state.is_covered:
+    if triggered is None or not state.is_fully_reconciled:
         return None
     selected = state.last_plan.units or frozenset()
     coupling = Coupling(

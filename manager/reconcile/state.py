@@ -101,13 +101,13 @@ class ParentState:
     rollout: RolloutState | None = None
     is_watched: bool = False  # the controller has waited for the watches on the recorded targets
     was_interrupted: bool = False
-    has_uncounted: bool = False  # the TargetRecords have new targets that the status does not count yet
+    status_lags: bool = False  # the TargetRecords have new targets that the status does not count yet
     revocations: Mapping[Key, Revocation] = field(default_factory=dict)  # the withdrawn access that remains
     access_waves: AccessWaves | None = None  # while a dependency blocks a rollout
     orphans: list[str] = field(default_factory=list)  # `status.orphans`
     request: RequestState = field(default_factory=RequestState)
     drift: Drift | None = None  # while the parent is cordoned
-    tolerated: Tolerated = frozenset()  # they do not count against the next edit
+    tolerated: Tolerated = frozenset()  # the failures that the next edit has not caused
 
     def __post_init__(self) -> None:
         self.records = indexed(self.records)
@@ -131,7 +131,7 @@ class ParentState:
 
     @property
     def shared(self) -> bool:
-        """Whether several units render the same target."""
+        """Whether any target is rendered by several units."""
         return SHARED in self.records.units or self.has_duplicate
 
     @property
@@ -141,7 +141,7 @@ class ParentState:
         return any(self.records.with_reason(Reason.DUPLICATE_TARGET)) or Reason.DUPLICATE_TARGET in of_items
 
     @property
-    def is_covered(self) -> bool:
+    def is_fully_reconciled(self) -> bool:
         """Whether a full reconcile of this generation has completed, so that single units can be reconciled."""
         return self.last_plan.covered == self.parent.generation
 
@@ -158,12 +158,12 @@ class ParentState:
         """The templates and conditions of this generation are valid."""
         self.last_plan = replace(self.last_plan, checked=self.parent.generation)
 
-    def note_covered(self) -> None:
+    def note_fully_reconciled(self) -> None:
         """All units of this generation are reconciled."""
         self.last_plan = replace(self.last_plan, covered=self.parent.generation)
 
     def require_full_reconcile(self) -> None:
-        """Reconcile no single unit until `note_covered`."""
+        """Reconcile no single unit until `note_fully_reconciled`."""
         self.last_plan = replace(self.last_plan, covered=0)
 
     def note_interrupted(self) -> None:
@@ -176,11 +176,11 @@ class ParentState:
         self.was_interrupted = False
 
     def note_answered(self) -> None:
-        """The reconcile has done all that a request can ask for."""
+        """The reconcile has done all that a request to reconcile asks for, so the next final status answers it."""
         self.request.completed = self.request.running or self.request.completed
 
     def note_tolerated(self, status: Mapping[str, Any]) -> None:
-        """This status describes the present records."""
+        """Update `tolerated` from a status that describes the present records."""
         if self.parent.traits.has_groups and self.parent.traits.in_controller:
             self.tolerated = tolerated_failures(status, self.records, self.tolerated)
 
@@ -227,10 +227,10 @@ class ParentState:
         records = self.records
         frozen = records.of(proposal.frozen | {SHARED}) if proposal.frozen else ()
         candidates = frozenset(records) if units is None else self.leaving.union(records.of(units))
-        unwanted = candidates.difference(proposal.wanted, proposal.noted, frozen)
+        unwanted = candidates.difference(proposal.wanted, proposal.kept_records, frozen)
 
         self.last_plan = self.last_plan.merged(proposal, units, AllExcept(records, unwanted))
-        self.put_all(proposal.noted)
+        self.put_all(proposal.kept_records)
         self.put_removals(proposal.plan)
 
     def accept_whole(self, proposal: Proposal) -> None:
@@ -249,7 +249,7 @@ class ParentState:
         """Accept the plan of a blocked parent, which renders nothing."""
         self.rollout = None
         self.last_plan = replace(self.last_plan, problems={}, covered=0, blocked=proposal.prune_message, hints=ScopeHints())
-        self.put_all(proposal.noted)
+        self.put_all(proposal.kept_records)
         self.put_removals(proposal.plan)
 
     def accept_budget(self, limited: LimitedPlan) -> None:
@@ -285,18 +285,18 @@ class ParentState:
 
         With `keep_generation`, a response with a newer spec is ignored, so that the status describes one generation.
         """
-        self.inventory.see(self.parent)
+        self.inventory.catch_up_with(self.parent)
         await self.inventory.write(self.records, status)
-        self.has_uncounted = False
+        self.status_lags = False
         latest = self.inventory.after(self.parent)
         if not keep_generation or latest.generation == self.parent.generation:
             self.parent = latest
 
     async def save_shards(self) -> bool:
         """Write only the TargetRecords. Returns False if the records are not safe until `save`."""
-        self.inventory.see(self.parent)
-        self.has_uncounted = await self.inventory.write_shards(self.records)
-        return self.has_uncounted
+        self.inventory.catch_up_with(self.parent)
+        self.status_lags = await self.inventory.write_shards(self.records)
+        return self.status_lags
 
     def drop_expired_removals(self, now: float) -> None:
         """Drop the removals that are older than the window of the delete budget."""

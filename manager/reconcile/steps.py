@@ -60,14 +60,14 @@ class Steps:
     result: Result = field(default_factory=Result)
     _turns: Turns = field(init=False)
     _earlier_failures: dict[str, int] = field(init=False)  # by unit, before this reconcile
-    _tenancy: Tenancy = field(init=False)  # no plan is older
+    _tenancy_at_start: Tenancy = field(init=False)
     _bindings: dict[Key, Unfinished] = field(default_factory=dict)  # those that are neither applied nor removed
     _unplanned: set[Key] = field(init=False)  # the bindings with withdrawn access that no batch has planned
 
     def __post_init__(self) -> None:
         self._turns = Turns(writers=asyncio.Semaphore(self.ctx.settings.width))
         self._earlier_failures = dict(self.state.retries.attempts)
-        self._tenancy = self._plan_ctx.tenancy
+        self._tenancy_at_start = self._plan_ctx.tenancy
         self._unplanned = set(self.state.revocations)
 
     @property
@@ -122,7 +122,7 @@ class Steps:
             proposal = await self._propose(batch.units)
         except Problem as problem:
             return ParentBlocked(problem, batch)
-        if proposal is None or proposal.narrow:
+        if proposal is None or proposal.needs_full_reconcile:
             return Entangled(batch)
         if batch.is_one_of_several and not is_independent(proposal.plan, self.intent.scope.kind):
             return Entangled(batch)
@@ -131,8 +131,8 @@ class Steps:
         removals = proposal.plan.removals
         staying = set(self.state.records.of(batch.units)).difference(removal.key for removal in removals)
         self.state.retries.keep(staying)
-        retried = [(found.part, found.problem) for found in proposal.problems if not isinstance(found.problem, Invalid)]
-        return Planned(batch, _without_removals(proposal.plan), removals, staying, retried)
+        to_retry = [(found.part, found.problem) for found in proposal.problems if not isinstance(found.problem, Invalid)]
+        return Planned(batch, _without_removals(proposal.plan), removals, staying, to_retry)
 
     async def _propose(self, units: Units, stale: frozenset[Key] | None = None) -> Proposal | None:
         """Plan these units, or only their `stale` targets. Returns None if a full reconcile is needed."""
@@ -220,7 +220,7 @@ class Steps:
         return self.waves.withhold(_without_removals(proposal.plan)) if proposal else planned.plan.having(())
 
     def _check_budget(self, removals: Collection[Decision]) -> BudgetChecked | Entangled:
-        """The records of blocked removals are saved together with those of the first new targets."""
+        """Count the removals against the delete budget. The records of the blocked ones are saved with the first new targets."""
         state = self.state
         limited = within_budget(self._removal_plan(removals), state.parent, state.records, state.pruned, self.ctx.clock.now())
         if self.requested is None:
@@ -238,7 +238,9 @@ class Steps:
         applies = Applies(selected, has_left, self.waves.postpones, replacements_in(state, self._bindings.values()))
 
         with state.retries.counting_from(self._earlier_failures, map(unit_of, plan.decisions)):
-            self.result.merge(await prune(self.ctx, state, plan, self.save, applies, stopped=stopped, planned=self._tenancy))
+            self.result.merge(
+                await prune(self.ctx, state, plan, self.save, applies, stopped=stopped, planned_tenancy=self._tenancy_at_start)
+            )
         still_leaving = state.leaving  # an urgent batch may have rendered one again
         remaining = (binding for binding in remaining_bindings(state, plan) if binding.decision.key in still_leaving)
         self._bindings |= {binding.decision.key: binding for binding in remaining}

@@ -118,7 +118,7 @@ def _unplaceable_rows(proposal: Proposal) -> dict[Key, Manifest]:
     """The rows of targets that can no longer be placed."""
     for unit_problem in proposal.problems:
         _raise_if_transient(unit_problem.problem)
-    return {key: row(record.ref, "Skip", message=record.message) for key, record in proposal.noted.items()}
+    return {key: row(record.ref, "Skip", message=record.message) for key, record in proposal.kept_records.items()}
 
 
 async def _dry_run_rows(

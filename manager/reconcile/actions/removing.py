@@ -77,8 +77,8 @@ async def release(options: ExecuteOptions, owner: Owner, decision: Decision) -> 
         return await leave_behind(options, owner, decision)
     if rewritten := await patch(options.cluster, unrestricted, decision, rewriting):
         decision, found = rewritten, await read_for_release(options, owner, rewritten)
-    safe = before_release(found, owner.manager, await _other_creators(options, decision))
-    decision = await prepare_release(options, owner, decision, found, safe)
+    prepared = before_release(found, owner.manager, await _other_creators(options, decision))
+    decision = await prepare_release(options, owner, decision, found, prepared)
     try:
         return await apply_nothing(options, owner, decision)
     except Invalid:
@@ -93,15 +93,17 @@ async def read_for_release(options: ExecuteOptions, owner: Owner, decision: Deci
     return found
 
 
-async def prepare_release(options: ExecuteOptions, owner: Owner, decision: Decision, found: Manifest, safe: Manifest) -> Decision:
-    """Write the managedFields of `safe`, and remove the content that an apply cannot. Returns the decision for the result."""
-    safe = with_label_for_others(without_shared_maps(safe, owner.manager), owner.manager)
-    operations = replacing(found, entries_of(safe)) + leave(safe, list_member(decision, owner))
+async def prepare_release(
+    options: ExecuteOptions, owner: Owner, decision: Decision, found: Manifest, prepared: Manifest
+) -> Decision:
+    """Store the managedFields of `prepared`, and remove the content that an empty apply would leave. Returns the new decision."""
+    prepared = with_label_for_others(without_shared_maps(prepared, owner.manager), owner.manager)
+    operations = replacing(found, entries_of(prepared)) + leave(prepared, list_member(decision, owner))
     if decision.labels_orphan:
         operations += _orphan_label(found)
     decision = await patch(options.cluster, owner, decision, pinned(found, operations)) or decision
 
-    if emptying := emptying_patch(safe, owner.manager):
+    if emptying := emptying_patch(prepared, owner.manager):
         with suppress(Invalid):  # the release reports that the object needs the fields
             return await patch(options.cluster, owner, decision, [version_test(version_for(decision)), *emptying]) or decision
     return decision
@@ -164,6 +166,7 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
             operations += without_owner(found, reference["uid"])
     if decision.labels_orphan:
         operations += _orphan_label(found)
+    # The first operation only tests that the object is unchanged.
     if len(operations) > 1:
         found = await options.cluster.json_patch(
             resource, key.namespace, key.name, operations, actor=actor_for(owner), proof=proof_for(owner)

@@ -67,7 +67,7 @@ class Turns:
 class ApplyHooks:
     """The callbacks and options for `apply_plan`. `between`, `until`, `whole` and `stopped` are passed on to `ExecuteOptions`."""
 
-    write: Save
+    write: Save  # saves the records and the status
     again: Callable[[frozenset[Key]], Awaitable[Plan]]  # plans the targets that changed concurrently
     between: Between | None = None
     until: datetime | None = None
@@ -97,20 +97,20 @@ async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, hook
     for attempt in range(MAX_ATTEMPTS):
         async with hooks.turns.recording:
             replaced = await _record_first(ctx, state, plan, hooks)
-        tally = await _execute(ctx, state, plan, hooks, replaced, last=attempt == MAX_ATTEMPTS - 1)
-        result.merge(tally.result)
+        outcomes = await _execute(ctx, state, plan, hooks, replaced, is_last_attempt=attempt == MAX_ATTEMPTS - 1)
+        result.merge(outcomes.result)
 
         if not hooks.whole:
             # These writes were never sent. A pending record would make the finalizer wait for them.
-            for key in tally.unsent & replaced.keys():
+            for key in outcomes.unsent & replaced.keys():
                 state.put(key, replaced[key])
-        if not tally.stale:
+        if not outcomes.stale:
             break
 
         earlier = plan
-        plan = await hooks.again(frozenset(tally.stale))
+        plan = await hooks.again(frozenset(outcomes.stale))
         # A target drops out of the new plan if its kind was just removed. Only a reconcile of its unit reports that.
-        dropped = (tally.stale & state.records.keys()) - {decision.key for decision in plan.decisions}
+        dropped = (outcomes.stale & state.records.keys()) - {decision.key for decision in plan.decisions}
         for unit in {unit_of(decision) for decision in earlier.decisions if decision.key in dropped}:
             result.requeue_after(unit, STALE_STEP)
     return result
@@ -118,7 +118,7 @@ async def apply_plan(ctx: ReconcileContext, state: ParentState, plan: Plan, hook
 
 async def finish(ctx: ReconcileContext, state: ParentState) -> Result:
     """Delete the empty inventory of a deleted parent, and then remove the finalizer."""
-    state.inventory.see(state.parent)
+    state.inventory.catch_up_with(state.parent)
     await state.inventory.forget()
     state.use_saved_parent()
     await set_finalizer(ctx, state, present=False)
@@ -153,9 +153,9 @@ async def _record_first(ctx: ReconcileContext, state: ParentState, plan: Plan, h
 
 
 async def _confirm_parent(ctx: ReconcileContext, parent: Parent, plan: Plan) -> None:
-    """Raise Gone if a deleted parent is about to claim a target. Without a status write, only its watch would show that."""
-    claims = any(decision.verb in (Verb.CREATE, Verb.ADOPT) for decision in plan.decisions)
-    if not claims or not plan.owner.traits.in_controller:
+    """Raise Gone if the plan adds a target to a deleted parent. Without a status write, only its watch would show that."""
+    adds_targets = any(decision.verb in (Verb.CREATE, Verb.ADOPT) for decision in plan.decisions)
+    if not adds_targets or not plan.owner.traits.in_controller:
         return
     live = await read_parent(ctx.cluster, parent)
     if live is None or live.deleting:
@@ -163,7 +163,7 @@ async def _confirm_parent(ctx: ReconcileContext, parent: Parent, plan: Plan) -> 
 
 
 @dataclass(slots=True)
-class _Tally:
+class _Outcomes:
     """The outcomes of one execution of a plan."""
 
     unsent: set[Key]  # the writes without an outcome
@@ -174,7 +174,7 @@ class _Tally:
     data: int = 0  # the deletions of data
     result: Result = field(default_factory=Result)
 
-    def count(self, outcome: Outcome, *, last: bool) -> None:
+    def count(self, outcome: Outcome, *, is_last_attempt: bool) -> None:
         decision = outcome.decision
         self.unsent.discard(decision.key)
         self.outages += isinstance(outcome.problem, Unavailable)
@@ -183,7 +183,7 @@ class _Tally:
             self.pruned += not is_withdrawn_by_team(decision.item.record)
             self.data += deletes_data(decision)
 
-        if outcome.stale and not last:
+        if outcome.stale and not is_last_attempt:
             self.stale.add(decision.key)
         elif (problem := outcome.problem or _read_failure(decision)) is not None:
             self.failed.setdefault(unit_of(decision), []).append(problem)
@@ -196,14 +196,14 @@ async def _execute(
     hooks: ApplyHooks,
     replaced: Mapping[Key, Record | None],
     *,
-    last: bool,
-) -> _Tally:
-    """Execute a plan once. In the `last` attempt, a stale target counts as failed."""
-    tally = _Tally(unsent={decision.key for decision in plan.writes})
+    is_last_attempt: bool,
+) -> _Outcomes:
+    """Execute a plan once. In the last attempt, a stale target counts as failed."""
+    outcomes = _Outcomes(unsent={decision.key for decision in plan.writes})
     before = {key: state.records.get(key) for key in map(attrgetter("item.key"), plan.decisions)}
     checks, restarts = HealthChecks(ctx, state, plan.owner), Restarts(ctx, state)
 
-    state.in_flight.update(tally.unsent)
+    state.in_flight.update(outcomes.unsent)
     try:
         async for outcome in execute(_options(ctx, state, hooks), plan):
             decision = outcome.decision
@@ -212,34 +212,34 @@ async def _execute(
                 outcome = replace(outcome, record=record)
             # Keep a record that an urgent batch has changed, unless this write came after it.
             if outcome.wrote or state.records.get(key) is before[key]:
-                _settle(ctx, state, outcome, tally.result)
+                _record_outcome(ctx, state, outcome, outcomes.result)
                 checks.add(outcome)
                 restarts.add(outcome, replaced.get(key, before[key]))
             if outcome.wrote and is_repair(decision):
                 state.retries.repaired(key, ctx.clock.monotonic())
             if outcome.wrote and is_rewrite(decision):
                 state.retries.rewrote(key, state.parent.generation, ctx.clock.monotonic())
-            tally.count(outcome, last=last)
-            if key in tally.stale:  # no urgent batch may decide about it before it is planned again
+            outcomes.count(outcome, is_last_attempt=is_last_attempt)
+            if key in outcomes.stale:  # no urgent batch may decide about it before it is planned again
                 state.in_flight.add(key)
             if (
                 isinstance(outcome.problem, Unavailable)
-                and tally.outages == REPORT_AFTER
-                and len(tally.unsent) > ctx.settings.width
+                and outcomes.outages == REPORT_AFTER
+                and len(outcomes.unsent) > ctx.settings.width
             ):
                 await _report_outage(state, hooks, outcome.problem)
     finally:
         state.in_flight.difference_update(decision.key for decision in plan.writes)
 
-    state.count_pruned(tally.pruned, ctx.clock.now().timestamp(), tally.data)
-    for unit, problem in (*await restarts.run(tally.result), *await checks.run()):
-        tally.failed.setdefault(unit, []).append(problem)
-    unfinished = {unit_of(decision) for decision in plan.decisions if decision.key in tally.stale} if tally.stale else set()
-    for unit in {unit_of(decision) for decision in plan.decisions} - tally.failed.keys() - unfinished:
+    state.count_pruned(outcomes.pruned, ctx.clock.now().timestamp(), outcomes.data)
+    for unit, problem in (*await restarts.run(outcomes.result), *await checks.run()):
+        outcomes.failed.setdefault(unit, []).append(problem)
+    unfinished = {unit_of(decision) for decision in plan.decisions if decision.key in outcomes.stale} if outcomes.stale else set()
+    for unit in {unit_of(decision) for decision in plan.decisions} - outcomes.failed.keys() - unfinished:
         state.retries.reset(unit)
-    for unit, problems in tally.failed.items():
-        tally.result.merge(retry(state, unit, problems))
-    return tally
+    for unit, problems in outcomes.failed.items():
+        outcomes.result.merge(retry(state, unit, problems))
+    return outcomes
 
 
 async def _report_outage(state: ParentState, hooks: ApplyHooks, problem: Problem) -> None:
@@ -307,11 +307,11 @@ def throttle_repairs(ctx: ReconcileContext, state: ParentState, plan: Plan) -> t
 def settle_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome) -> Result:
     """Update the record of a target with the outcome of its decision."""
     result = Result()
-    _settle(ctx, state, outcome, result)
+    _record_outcome(ctx, state, outcome, result)
     return result
 
 
-def _settle(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result: Result) -> None:
+def _record_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result: Result) -> None:
     decision = outcome.decision
     record = outcome.record
     desired = decision.item.desired
@@ -323,7 +323,8 @@ def _settle(ctx: ReconcileContext, state: ParentState, outcome: Outcome, result:
         result.waits.add(Wait(resource_of(desired), desired.ref.namespace, desired.ref.name, desired.part))
     if outcome.orphan:
         state.add_orphan(outcome.orphan)
-        record = record and replace(record, uid="")  # by its UID, a tombstone would take back an edited orphan too
+        # With its UID in the record, the parent could take the orphan back even after a user has edited it.
+        record = record and replace(record, uid="")
     state.put(decision.key, record)
 
     if isinstance(outcome.problem, Conflict):
@@ -384,12 +385,12 @@ def emit_ready_event(ctx: ReconcileContext, state: ParentState, status: Manifest
     A reconcile of single units emits none while the parent stays Ready. Each new namespace would cause one for each parent.
     """
     ready = next(condition for condition in status["conditions"] if condition["type"] == "Ready")
-    good = ready["status"] == "True"
-    stays_ready = good and state.ready[0] == "True" and state.is_covered
+    is_ready = ready["status"] == "True"
+    stays_ready = is_ready and state.ready[0] == "True" and state.is_fully_reconciled
     if ready["status"] == "Unknown" or not state.note_ready(ready["status"], ready["message"]) or stays_ready:
         return False
-    reason = success if good and success else Reason(ready["reason"])
-    ctx.observer.event(state.parent, "Normal" if good else "Warning", reason, ready["message"])
+    reason = success if is_ready and success else Reason(ready["reason"])
+    ctx.observer.event(state.parent, "Normal" if is_ready else "Warning", reason, ready["message"])
     return True
 
 
@@ -402,9 +403,8 @@ async def patch_finalizer(cluster: Cluster, known: Parent, *, present: bool) -> 
     """Add or remove the finalizer, and return the parent in its known generation. Raises Gone if it is too late to add it."""
     parent = known
     resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
-    proof = (
-        parent.uid if parent.traits.signed_status or STRICT in parent.labels else ""
-    )  # admission protects permits and strict targets
+    # Admission protects permits and the targets of strict Templates. The proof identifies the controller to it.
+    proof = parent.uid if parent.traits.signed_status or STRICT in parent.labels else ""
     for _ in range(MAX_ATTEMPTS):
         others = [name for name in parent.finalizers if name != parent.kind.finalizer]
         wanted = [*others, parent.kind.finalizer] if present else others

@@ -31,8 +31,8 @@ async def execute(options: ExecuteOptions, plan: Plan) -> AsyncIterator[Outcome]
     """
     failed = False
     for step in steps(plan.decisions, temporary=plan.owner.temporary):
-        idle = [decision for decision in step if not decision.writes]
-        async for decision in paced(idle):
+        without_write = [decision for decision in step if not decision.writes]
+        async for decision in paced(without_write):
             yield Outcome(decision, settle(decision, plan.owner))
         async for outcome in _execute_concurrently(options, plan.owner, [decision for decision in step if decision.writes]):
             failed = failed or (outcome.problem is not None and not outcome.stale)
@@ -122,8 +122,8 @@ async def _prune_other_version(options: ExecuteOptions, owner: Owner, decision: 
         raise
     if record is None or served.version == record.ref.version:
         raise Unavailable(f"{key}: {served.api_version} is listed in API discovery, but does not respond")
-    elsewhere = replace(record, ref=replace(record.ref, version=served.version), resource=served.plural)
-    return await _act(options, owner, replace(decision, item=replace(decision.item, record=elsewhere)))
+    in_served_version = replace(record, ref=replace(record.ref, version=served.version), resource=served.plural)
+    return await _act(options, owner, replace(decision, item=replace(decision.item, record=in_served_version)))
 
 
 async def _renew_entries(options: ExecuteOptions, owner: Owner, decision: Decision) -> None:

@@ -52,21 +52,26 @@ class HealthChecks:
         desired = outcome.decision.item.desired
         record = outcome.record
 
-        known = state.health.pop(key, None)
+        last_check = state.health.pop(key, None)
         if desired is None or record is None or not needs_check(desired, record):
             return
         if outcome.decision.item.live is None and not outcome.wrote:
             return  # it is deleted, and its condition does not let it be created again
 
         expression = desired.policy.ready_expr
-        reusable = known is not None and not outcome.wrote and known.expression == expression and self._is_current(key, known)
-        if known is None or not reusable:
-            applied = known.applied if known else ""
+        reusable = (
+            last_check is not None
+            and not outcome.wrote
+            and last_check.expression == expression
+            and self._is_current(key, last_check)
+        )
+        if last_check is None or not reusable:
+            applied = last_check.applied if last_check else ""
             if outcome.wrote and outcome.live:
                 applied = outcome.live.version
-            known = Checked("", expression, UNCHECKED, desired.write_options.secret, applied)
-            self._due[key] = record, known
-        self._put(record, known)
+            last_check = Checked("", expression, UNCHECKED, desired.write_options.secret, applied)
+            self._due[key] = record, last_check
+        self._put(record, last_check)
 
     def repeat(self, keys: Iterable[Key], *, trust_watch: bool) -> None:
         """Make `run` read the healthy targets among `keys` again, unless a trusted watch shows that they are unchanged.
@@ -74,18 +79,18 @@ class HealthChecks:
         After one transient failure of such a read, the target keeps its health. Its wave would otherwise need another interval.
         """
         for key in keys:
-            known = self._state.health.get(key)
+            last_check = self._state.health.get(key)
             record = self._state.records[key]
-            if known is None or not record.ok:
+            if last_check is None or not record.ok:
                 continue
-            if not (trust_watch and self._is_current(key, known)):
-                self._due[key] = record, known
+            if not (trust_watch and self._is_current(key, last_check)):
+                self._due[key] = record, last_check
 
-    def _is_current(self, key: Key, known: Checked) -> bool:
+    def _is_current(self, key: Key, last_check: Checked) -> bool:
         index = self._plan_ctx.index
         live = index.live(key) if index.synced(key.group, key.kind) else None
-        unchanged = live is not None and (live.version == known.version or older(live.version, known.version))
-        return unchanged and not uses_now(known.expression or "")
+        unchanged = live is not None and (live.version == last_check.version or older(live.version, last_check.version))
+        return unchanged and not uses_now(last_check.expression or "")
 
     def _put(self, record: Record, checked: Checked) -> None:
         self._state.health[record.key] = checked
@@ -95,20 +100,20 @@ class HealthChecks:
         """Read and check the targets that are due. Returns the problems that need a retry, with their units."""
         failures: list[tuple[str, Problem]] = []
         due = iter(self._due.values())
-        while part := list(islice(due, self._ctx.settings.width)):
-            bodies = await gathered(self._read(record) for record, _ in part)
-            results = await self._evaluate(part, bodies)
-            for (record, known), body in zip(part, bodies, strict=True):
-                if self._state.health.get(record.key) is not known:
+        while chunk := list(islice(due, self._ctx.settings.width)):
+            bodies = await gathered(self._read(record) for record, _ in chunk)
+            results = await self._evaluate(chunk, bodies)
+            for (record, last_check), body in zip(chunk, bodies, strict=True):
+                if self._state.health.get(record.key) is not last_check:
                     continue  # an urgent batch has applied or checked the target in the meantime
                 ready = results.get(record.key)
                 if isinstance(ready, Problem) and ready.reason == Reason.UNAVAILABLE:
                     body = ready
                 if isinstance(body, Problem):
                     failures.append((record.part, body))
-                    self._put(record, _after_failure(known, body))
+                    self._put(record, _after_failure(last_check, body))
                 else:
-                    self._put(record, _after_read(record.key, known, body, ready))
+                    self._put(record, _after_read(record.key, last_check, body, ready))
         return failures
 
     async def _read(self, record: Record) -> Manifest | Problem | None:
@@ -125,9 +130,9 @@ class HealthChecks:
         self, targets: list[tuple[Record, Checked]], bodies: list[Manifest | Problem | None]
     ) -> Mapping[Key, bool | Problem]:
         asked = {}
-        for (record, known), body in zip(targets, bodies, strict=True):
-            if known.expression and isinstance(body, dict):
-                asked[record.key] = known.expression, body
+        for (record, last_check), body in zip(targets, bodies, strict=True):
+            if last_check.expression and isinstance(body, dict):
+                asked[record.key] = last_check.expression, body
         if not asked:
             return {}
 
@@ -135,16 +140,16 @@ class HealthChecks:
         return dict(zip(asked, results, strict=True))
 
 
-def _after_failure(known: Checked, problem: Problem) -> Checked:
+def _after_failure(last_check: Checked, problem: Problem) -> Checked:
     """The result of a check that failed. A target keeps its health through one transient failure."""
-    if isinstance(problem, Unavailable) and known.version:
-        return replace(known, version="")
+    if isinstance(problem, Unavailable) and last_check.version:
+        return replace(last_check, version="")
     health = Health(problem.reason, f"{problem} (policy.wait reads the target)")
-    return replace(known, version="", health=health, outdated=False)
+    return replace(last_check, version="", health=health, outdated=False)
 
 
-def _after_read(key: Key, known: Checked, body: Manifest | None, ready: bool | Problem | None) -> Checked:
+def _after_read(key: Key, last_check: Checked, body: Manifest | None, ready: bool | Problem | None) -> Checked:
     version = body["metadata"]["resourceVersion"] if body else ""
     health = judge(key, body, ready)
-    outdated = isinstance(body, dict) and predates_apply(key, body, known.applied)
-    return replace(known, version=version, health=health, outdated=outdated)
+    outdated = isinstance(body, dict) and predates_apply(key, body, last_check.applied)
+    return replace(last_check, version=version, health=health, outdated=outdated)

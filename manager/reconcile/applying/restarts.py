@@ -37,15 +37,15 @@ _NOT_INSTALLED = "upgrade the Helm chart on Kubernetes 1.30 or newer, or apply t
 
 @value_class
 class _Unfinished:
-    """A target whose restart is not done. `applied` is its record without the report of the restart, and `shown` with it."""
+    """A target whose restart is not done. `applied` is its record without the report of the restart, and `reported` with it."""
 
     applied: Record
-    shown: Record
-    waits: bool
+    reported: Record
+    waits: bool  # whether the health of the workloads counts for the target
 
 
 def with_pending_restart(decision: Decision, pending: Record | None) -> Record | None:
-    """The record to store before a write, given the one that a new target needs. None if the stored one is enough."""
+    """The record to store before a write, or None if the stored one is enough. `pending` is that record without a restart."""
     desired = decision.item.desired
     if desired is None or not desired.policy.restart or decision.verb not in (Verb.CREATE, Verb.ADOPT, Verb.APPLY):
         return pending
@@ -66,13 +66,13 @@ class Restarts:
         if desired is None or record is None or not (desired.policy.restart or record.restart):
             return
         live = outcome.live or outcome.decision.item.live
-        shown = with_restart(desired, before, record, live.version if live else "")
-        self._state.put(record.key, shown)
-        stage = Restart.of(shown).stage
+        reported = with_restart(desired, before, record, live.version if live else "")
+        self._state.put(record.key, reported)
+        stage = Restart.of(reported).stage
         if record.ok and record.reason is not Reason.TERMINATING and stage is not Stage.DONE:
             # A team's later deployment must not make the parent unready.
-            has_passed = stage is not Stage.DUE and shown.ok and not self._is_in_wave(record)
-            self._add(replace(record, restart=shown.restart), shown, waits=desired.policy.wait and not has_passed)
+            has_passed = stage is not Stage.DUE and reported.ok and not self._is_in_wave(record)
+            self._add(replace(record, restart=reported.restart), reported, waits=desired.policy.wait and not has_passed)
 
     def repeat(self, keys: Iterable[Key]) -> None:
         """Make `run` read the healthy workloads of these targets again."""
@@ -80,8 +80,8 @@ class Restarts:
             if record.restart and record.reason is Reason.SUCCEEDED and Restart.of(record).stage is Stage.AWAITED:
                 self._add(record, record, waits=True)
 
-    def _add(self, applied: Record, shown: Record, *, waits: bool) -> None:
-        self._by_namespace.setdefault(applied.key.namespace, []).append(_Unfinished(applied, shown, waits))
+    def _add(self, applied: Record, reported: Record, *, waits: bool) -> None:
+        self._by_namespace.setdefault(applied.key.namespace, []).append(_Unfinished(applied, reported, waits))
 
     def _is_in_wave(self, record: Record) -> bool:
         progress = self._state.rollout.progress if self._state.rollout else None
@@ -91,8 +91,8 @@ class Restarts:
         """Patch and read the workloads, and add the next reads to `result`. Returns the problems with their units."""
         failures: list[tuple[str, Problem]] = []
         namespaces = iter(self._by_namespace.items())
-        while part := list(islice(namespaces, self._ctx.settings.width)):
-            for found in await gathered(self._restart(namespace, targets, result) for namespace, targets in part):
+        while chunk := list(islice(namespaces, self._ctx.settings.width)):
+            for found in await gathered(self._restart(namespace, targets, result) for namespace, targets in chunk):
                 failures += found
         return failures
 
@@ -108,13 +108,13 @@ class Restarts:
         failures = []
         for target in targets:
             key = target.applied.key
-            users = [(workload, problem) for workload, problem in patched if uses(workload, key)]
-            if refused := next((problem for _, problem in users if problem and key in versions), None):
+            using = [(workload, problem) for workload, problem in patched if uses(workload, key)]
+            if refused := next((problem for _, problem in using if problem and key in versions), None):
                 failures.append(self._failed(target, refused))
                 continue
             record = after_restart(
                 target.applied,
-                [each for each, _ in users],
+                [each for each, _ in using],
                 waits=target.waits,
                 is_in_wave=self._is_in_wave(target.applied),
                 others_wait=bool(self._state.rollout and self._state.rollout.progress.pending),
@@ -160,13 +160,13 @@ class Restarts:
             return workload, _explained(problem, f"{title(workload)} is not restarted")
 
     def _failed(self, target: _Unfinished, problem: Problem) -> tuple[str, Problem]:
-        """A failed read leaves the health as it was. The wave would otherwise need another interval."""
+        """Record a problem. A transient failure of a read keeps the health, or the wave would need another interval."""
         if not isinstance(problem, Unavailable) or Restart.of(target.applied).stage is Stage.DUE:
             self._put(target, unfinished(target.applied, str(problem), waits=target.waits))
         return target.applied.part, problem
 
     def _put(self, target: _Unfinished, record: Record) -> None:
-        if self._state.records.get(record.key) == target.shown:  # otherwise an urgent batch has applied the target since
+        if self._state.records.get(record.key) == target.reported:  # otherwise an urgent batch has applied the target since
             self._state.put(record.key, record)
 
 

@@ -31,7 +31,10 @@ from policy.ssa.transfer import transfer_patch
 
 
 async def inherit(cluster: Cluster, owner: Owner, decision: Decision) -> Decision:
-    """Returns the decision for the patched object. A problem of the apply is raised first, and leaves the object unchanged."""
+    """Transfer the previous writer's fields to the parent, and return the decision for the patched object.
+
+    A dry run comes first, so that an apply that would fail leaves the object unchanged.
+    """
     if not may_inherit(decision, owner):
         return decision
     found = await _read(cluster, owner, decision)
@@ -81,17 +84,17 @@ class PlannedTransfer:
         No request can combine both steps. The server merges the manifest, the inherited fields are removed from that
         result, and the server then checks the rest and adds its defaults.
         """
-        writing = await prepare(self.cluster, self.owner, self.decision)
-        writing = replace(writing, previous=writing.previous | self.previous)
+        request = await prepare(self.cluster, self.owner, self.decision)
+        request = replace(request, previous=request.previous | self.previous)
         unexplained = None
         try:
-            merged = (await send_apply(self.cluster, self.owner, writing, dry_run=True)).object
+            merged = (await send_apply(self.cluster, self.owner, request, dry_run=True)).object
         except Rejected as problem:
-            unexplained = None if await self._check_alone(problem) else problem
+            unexplained = None if await self._old_fields_explain(problem) else problem
             merged = self.after
 
         merged = with_entries(merged, entries_of(self.after))
-        result = simulate_apply(merged, writing.body, self.owner.manager)
+        result = simulate_apply(merged, request.body, self.owner.manager)
         if result == merged:
             return result
         try:
@@ -99,7 +102,7 @@ class PlannedTransfer:
         except Rejected as problem:
             if unexplained is not None and unexplained.fields & problem.fields:
                 raise unexplained from None
-            if problem.immutable or lacks_required(problem, writing.body, result):
+            if problem.immutable or lacks_required(problem, request.body, result):
                 raise
             return result
 
@@ -115,8 +118,11 @@ class PlannedTransfer:
             sensitive=desired is not None and desired.write_options.secret,
         )
 
-    async def _check_alone(self, problem: Rejected) -> bool:
-        """Raise unless only the old fields cause a rejection, such as a second handler in a probe. False if that is unknown."""
+    async def _old_fields_explain(self, problem: Rejected) -> bool:
+        """Whether the old fields alone cause a rejection, such as a second handler in a probe.
+
+        Raises the rejection if the manifest causes it. Returns False if a dry run of a create cannot tell.
+        """
         desired = self.decision.item.desired
         if problem.immutable or desired is None or not self.decision.created:
             raise problem
@@ -126,8 +132,8 @@ class PlannedTransfer:
             await self.cluster.check_create(resource_for(self.decision), body, actor=actor_for(owner), sensitive=True)
         except Blocked:  # a quota counts the object twice, and the verb create may be limited to names
             return False
-        except Rejected as alone:
-            if alone.fields & problem.fields:  # otherwise it only collides with the live object, as a node port does
+        except Rejected as as_create:
+            if as_create.fields & problem.fields:  # otherwise it only collides with the live object, as a node port does
                 raise problem from None
         return True
 

@@ -1,8 +1,16 @@
 """The index of managed objects, filled by metadata watches. It needs about a hundred bytes for each object.
 
-Each object is one string: "<uid> <resourceVersion> <t or -><retention>[o] [=<controller UID>] [/<finalizer>...] <holding>...".
-A holding is "<manager><c or a><O, F or -><L or -><digest>:<data keys>[K][P][C][B],<lineage>". Managers and finalizers are
-stored as numbers, because all targets of a parent have the same ones. Other writers follow as JSON after a tab.
+Each object is one string with the fields of `Live`, in which "t" means terminating and "o" orphaned:
+
+    <uid> <resourceVersion> <t or -><retention>[o] [=<controller UID>] [/<finalizer>...] <holding>...
+
+Each `Holding` starts with "c" for created or "a" for adopted, and the first letter of its protection. The other letters are
+`lists`, `keeps`, `protects` and `co_owned`:
+
+    <manager><c or a><O, F or -><L or -><fields>:<data_keys>[K][P][C],<lineage>,<earlier>
+
+Managers and finalizers are stored as numbers, because all targets of a parent have the same ones. `taken_from` and `writers`
+follow as JSON after a tab.
 """
 
 from collections import Counter
@@ -64,6 +72,7 @@ class TargetIndex:
         number = self._numbers.get(manager, -1)
         mine = f"{number}c", f"{number}a"
         for key, record in records.items():
+            # A missing entry reads as a terminating object without a UID.
             uid, _, flags, *rest = (self._line(key) or "  t").partition("\t")[0].split(" ")
             intact = uid == record.uid and flags[0] != "t" and record.reason == Reason.SUCCEEDED
             fields = [part[len(mine[0]) + 2 :].rpartition(":")[0] for part in rest if part.startswith(mine)]

@@ -52,8 +52,8 @@ class LiveReader:
             return True, None
 
         # For a kind without a watch, the index contains only the last response, which may be outdated.
-        shown = not fresh and self.index.synced(key.group, key.kind) and self._knows_namespace(key)
-        known = self.index.live(key) if shown else None
+        is_indexed = not fresh and self.index.synced(key.group, key.kind) and self._knows_namespace(key)
+        known = self.index.live(key) if is_indexed else None
         if known is not None:
             # The index omits the origins, by which a parent recognises an object that it has not recorded.
             is_recorded = record is not None and record.uid == known.uid

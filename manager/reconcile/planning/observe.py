@@ -44,16 +44,16 @@ async def observe_targets(
     parent = inputs.parent
     live_reader = _live_reader(plan_ctx, inputs.parent, inputs.actor)
     desired = [target for key, target in rendering.desired.items() if request.only is None or key in request.only]
-    staying = await _desired_items(plan_ctx, live_reader, parent, desired, records, request, rendering.observed)
-    staying = await target_hooks_of(parent).with_restored(live_reader, parent, staying, request.now)
+    rendered_items = await _desired_items(plan_ctx, live_reader, parent, desired, records, request, rendering.observed)
+    rendered_items = await target_hooks_of(parent).with_restored(live_reader, parent, rendered_items, request.now)
 
-    hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
+    chart_hooks = [hook for instance in rendering.instances.values() for hook in instance.hooks]
     keys = records.of(None if request.frozen else request.units)
-    unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.noted]
+    unrendered = [records[key] for key in keys if key not in rendering.desired and key not in rendering.kept_records]
     is_unwanted = partial(is_certainly_unwanted, rendering, inputs.intent, plan_ctx.tenancy)
     failures = rendering.failures(inputs.intent, plan_ctx.tenancy)
-    leaving = (orphaning_hooks(record, hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
-    return staying + await gathered(
+    leaving = (orphaning_hooks(record, chart_hooks) for record in unrendered if _is_requested(record, request, plan_ctx))
+    return rendered_items + await gathered(
         _unrendered_item(
             plan_ctx, live_reader, parent, narrowed(failures, record), is_unwanted=is_unwanted(record), request=request
         )
@@ -117,16 +117,16 @@ async def _desired_items(
     already_read.update(observed)
 
     manager = parent.manager
-    at_once: dict[Key, Item] = {}
-    asked_for: list[Desired] = []
+    from_index: dict[Key, Item] = {}
+    to_read: list[Desired] = []
     async for target in paced(desired):
         item = (
             None if (key := target.key) in already_read else _cached_item(live_reader, manager, target, records.get(key), request)
         )
         if item is None:
-            asked_for.append(target)
+            to_read.append(target)
         else:
-            at_once[key] = item
+            from_index[key] = item
 
     read = await gathered(
         _item(
@@ -139,9 +139,9 @@ async def _desired_items(
             already_read,
             request,
         )
-        for target in asked_for
+        for target in to_read
     )
-    return [*at_once.values(), *read]
+    return [*from_index.values(), *read]
 
 
 async def _evaluate_conditions(

@@ -35,18 +35,18 @@ from policy.ssa.payload import Desired, identity_only, normalise
 TENANT_SECONDS = 10.0
 """How long one reconcile spends on rendering the parents of tenants."""
 
-FEW_HOMES = 4
+FEW_NAMESPACES = 4
 """Up to this number of namespaces, TenantResources are listed by namespace. A list of all would grow with the cluster."""
 
 
 class Peers:
-    """Queries about the other parents, for one plan of this parent."""
+    """Queries about the other parents, for one plan of this parent. A `Claim` means that one of them wants a target."""
 
     def __init__(self, plan_ctx: PlanContext, parent: Parent, now: datetime) -> None:
         self._plan_ctx = plan_ctx
         self._parent = parent
         self._now = now
-        self._seconds = TENANT_SECONDS
+        self._tenant_seconds_left = TENANT_SECONDS
         self._unanswered: set[tuple[str, ...]] = set()  # the kinds and namespaces in which a dry run has failed
         self.sources: set[Source] = set()  # the sources that the claims depend on
 
@@ -58,11 +58,11 @@ class Peers:
             if other is None or not _is_comparable(other):
                 continue
             rendered, _ = await self._sample(other, targets.keys())
-            async for key, theirs in paced(rendered.desired.items()):
+            async for key, of_other in paced(rendered.desired.items()):
                 mine = compared.get(key, targets[key])
-                if theirs.policy.condition not in (None, mine.policy.condition):
+                if of_other.policy.condition not in (None, mine.policy.condition):
                     continue  # it may not want to write the value that it renders
-                peer = other.manager, tuple(differences(mine.manifest, theirs.manifest))
+                peer = other.manager, tuple(differences(mine.manifest, of_other.manifest))
                 compared[key] = replace(mine, peers=(*mine.peers, peer))
 
         if not compared:
@@ -133,8 +133,8 @@ class Peers:
         plan_ctx = self._plan_ctx
         world = plan_ctx.tenancy
         tenants = {world.owner[name] for name in namespaces if name in world.owner}
-        homes = list(chain.from_iterable(map(world.members, tenants)))
-        places = sorted(homes) if len(homes) <= FEW_HOMES else [""]
+        tenant_namespaces = list(chain.from_iterable(map(world.members, tenants)))
+        places = sorted(tenant_namespaces) if len(tenant_namespaces) <= FEW_NAMESPACES else [""]
 
         newer = await self._newer_than_cache(GLOBAL_RESOURCE, [""])
         newer |= await self._newer_than_cache(TENANT_RESOURCE, places)
@@ -167,7 +167,7 @@ class Peers:
         found, named = await self._sample(other, removals.keys())
         related = other.kind.sharing_group == self._parent.kind.sharing_group or other.traits.has_groups
         title = self._title_of(other)
-        idle = await self._idle_conditions(found)
+        false_conditions = await self._false_conditions(found)
 
         keys = []
         for key, desired in found.desired.items():
@@ -178,7 +178,9 @@ class Peers:
                 and not desired.policy.condition
                 and any(hold.parent == other.uid for hold in removals[key].item.managed_by)
             )
-            if desired.policy.condition not in idle and (has_joined or _can_join(desired, removals[key], related=related)):
+            if desired.policy.condition not in false_conditions and (
+                has_joined or _can_join(desired, removals[key], related=related)
+            ):
                 keys.append(key)
         for key, problem in found.unknown.items():
             if key in found.of_items and not has_data(removals[key].item.record):
@@ -189,7 +191,7 @@ class Peers:
                 may_want = key in named or has_data(removals[key].item.record)
             if may_want:
                 keys.append(key)
-        needed = await gathered(self._is_needed(other, owner, removals[key], found.desired.get(key)) for key in keys)
+        needed = await gathered(self._needs_target(other, owner, removals[key], found.desired.get(key)) for key in keys)
         keys = list(compress(keys, needed))
         if keys:
             self.sources.update(found.sources)
@@ -203,7 +205,7 @@ class Peers:
             claims[key] = replace(claim, by_failed_item=key in found.of_items)
         return claims
 
-    async def _is_needed(self, other: Parent, owner: Owner, removal: Decision, desired: Desired | None) -> bool:
+    async def _needs_target(self, other: Parent, owner: Owner, removal: Decision, desired: Desired | None) -> bool:
         """Whether a removal would take something that the other parent renders."""
         if removal.verb == Verb.REMOVE:
             return True
@@ -214,7 +216,7 @@ class Peers:
         found = await read_metadata(reader, resource, removal.key, actor_for(owner))
         return found is not None and needs_fields(found, owner.manager, other.manager, desired)
 
-    async def _idle_conditions(self, found: Sample) -> set[str]:
+    async def _false_conditions(self, found: Sample) -> set[str]:
         """The conditions that are false for an absent object, and therefore create nothing."""
         conditions = sorted({desired.policy.condition for desired in found.desired.values() if desired.policy.condition})
         if not conditions:
@@ -238,7 +240,8 @@ class Peers:
             return Sample(), set()  # it renders nothing, and its own status reports the error
 
         # Rendering all units of a parent is costly. If it is Ready, that is done only for the targets that it names or manages.
-        least = Mention.PATTERN if _ready(other) == "True" and not are_managed else Mention.POSSIBLE
+        weakest_mention = Mention.PATTERN if _ready(other) == "True" and not are_managed else Mention.POSSIBLE
+        # A new instance of the same Template may be this instance under another name.
         is_renamed = other.template is not None and other.template == self._parent.template and not other.status.get("size")
         groups = []
         asked = set[Key]()
@@ -247,24 +250,24 @@ class Peers:
             mentions = Mentions(self._plan_ctx.instances.with_texts(group) if self._plan_ctx.instances else group)
             found = {}
             async for key in paced(keys):
-                how = mentions(key)
-                if how and (how >= least or unit_for(intent, key)):
-                    found[key] = how
+                mention = mentions(key)
+                if mention and (mention >= weakest_mention or unit_for(intent, key)):
+                    found[key] = mention
             if found:
                 groups.append(group)
             asked.update(found)
-            named.update(key for key, how in found.items() if how >= Mention.PATTERN or is_renamed)
+            named.update(key for key, mention in found.items() if mention >= Mention.PATTERN or is_renamed)
 
         loop = asyncio.get_running_loop()
         started = loop.time()
         try:
-            async with asyncio.timeout(self._seconds if other.kind.namespaced else None):
+            async with asyncio.timeout(self._tenant_seconds_left if other.kind.namespaced else None):
                 return await sample(self._plan_ctx, other, intent, groups, asked, self._now), named
         except TimeoutError:
             return Sample(unknown=dict.fromkeys(asked, Unavailable(f"{other} takes too long to render"))), named
         finally:
             if other.kind.namespaced:
-                self._seconds -= loop.time() - started
+                self._tenant_seconds_left -= loop.time() - started
 
     async def _may_create(self, other: Parent, owner: Owner, decision: Decision) -> bool | None:
         """Whether a local parent could create the object as it is now. None if the dry run has no answer."""

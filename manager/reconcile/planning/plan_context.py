@@ -72,10 +72,10 @@ class PlanContext:
     tenancy: Tenancy
     settings: ControllerSettings
     index: TargetIndex
-    exists: Callable[[str], bool]
+    exists: Callable[[str], bool]  # whether the parent with this UID exists
     created_by: CreatedBy
-    optimistic: bool = True
-    note: Callable[[str], None] = lambda _text: None
+    optimistic: bool = True  # see `LiveReader`
+    note: Callable[[str], None] = lambda _text: None  # reports that an optional source is missing
     instances: InstanceSource | None = None
     parent_of: Callable[[str], Parent | None] = lambda _uid: None  # the newest known version of a parent
     limit: Callable[[Plan], Plan] = lambda plan: plan  # skips the new targets that exceed the limit of the parent's Tenant

@@ -64,12 +64,12 @@ class Proposal:
     identity: Identity | None = None
     selection: Selection = field(default_factory=lambda: Selection({}))
     problems: tuple[UnitProblem, ...] = ()
-    noted: Mapping[Key, Record] = field(default_factory=dict)  # kept without a decision, as for a faulty manifest
+    kept_records: Mapping[Key, Record] = field(default_factory=dict)  # of targets without a decision, as after a faulty manifest
     sources: Mapping[Source, frozenset[str]] = field(default_factory=dict)
     kinds: frozenset[Resource] = frozenset()  # the resources to watch
     requeue_after: float | None = None  # seconds
     prune_message: str = ""
-    narrow: bool = False  # the planned units affect others, so a full reconcile is needed
+    needs_full_reconcile: bool = False  # the planned units affect others
     instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # by unit
     failed: Mapping[str, Problem] = field(default_factory=dict)  # the units that could not be rendered at all
     frozen: frozenset[str] = frozenset()  # the units that are neither rendered nor planned
@@ -126,7 +126,7 @@ async def plan_units(
         inputs = replace(inputs, common=reads, records=records, only_items=_items_by_unit(request.units))
         return inputs, await render(plan_ctx, inputs, intent, owner, units, records, request.now)
 
-    inputs, rendering = await (plan_ctx.memory.run(rendered, _rewinding(reads)) if plan_ctx.memory else rendered())
+    inputs, rendering = await (plan_ctx.memory.run(rendered, _undo_of_reads(reads)) if plan_ctx.memory else rendered())
     is_unplanned = _unplanned(request, selection, frozen)
     rendering.desired = desired = with_sharers(rendering, intent, plan_ctx.tenancy, records, frozen, is_unplanned)
     # The index does not show Capsule's field managers, and a target that is about to be frozen is never repaired later.
@@ -143,7 +143,7 @@ async def plan_units(
         identity=actor.identity,
         selection=selection,
         problems=tuple(rendering.problems),
-        noted=rendering.noted,
+        kept_records=rendering.kept_records,
         sources={source: frozenset(units) for source, units in inputs.sources.items()},
         kinds=frozenset(map(resource_of, desired.values())),
         requeue_after=min(wait or CONDITION_PERIOD, CONDITION_PERIOD) if _uses_clock(intent) else rendering.next_plan(wait),
@@ -158,7 +158,8 @@ async def plan_units(
         item_digests=inputs.item_digests,
         unresolved=unresolved_shared(rendering, intent, plan_ctx.tenancy, records),
         withheld={each.key: each for each in with_item_changes(withheld, parent, intent, inputs.item_digests).decisions},
-        narrow=concerns_others(desired, records, request.units) or _prunes_for_others(plan, intent, plan_ctx.tenancy, request),
+        needs_full_reconcile=concerns_others(desired, records, request.units)
+        or _prunes_for_others(plan, intent, plan_ctx.tenancy, request),
     )
 
 
@@ -182,6 +183,7 @@ def _unplanned(request: PlanRequest, selection: Selection, frozen: frozenset[str
 
 
 def _prunes_for_others(plan: Plan, intent: Intent, world: Tenancy, request: PlanRequest) -> bool:
+    """Whether a plan of some units removes a target that a failure in another unit could keep."""
     records = (removal.item.record for removal in plan.removals) if request.units is not None else ()
     return any(may_be_kept_elsewhere(record, intent, world) for record in filter(None, records))
 
@@ -193,15 +195,15 @@ def _items_by_unit(units: frozenset[str] | None) -> dict[str, set[Key]]:
     return found
 
 
-def _rewinding(reads: Reads) -> Callable[[], None]:
-    """A function that drops the reads that were added since this call."""
+def _undo_of_reads(reads: Reads) -> Callable[[], None]:
+    """A function that drops the reads that were added since this call. It frees the memory of a rendering that is repeated."""
     known = set(reads)
 
-    def rewind() -> None:
+    def undo() -> None:
         for source in reads.keys() - known:
             del reads[source]
 
-    return rewind
+    return undo
 
 
 async def _owner(plan_ctx: PlanContext, parent: Parent, intent: Intent, identity: Identity) -> Owner:
@@ -306,7 +308,7 @@ async def propose_outside(
     proposal = await propose_nothing(plan_ctx, parent, records, replace(request, only=outside))
     inside = (removal for removal in others if not any(removal.key in keys for keys in (outside, kept, movable)))
     plan = proposal.plan.having((*proposal.plan.decisions, *inside))
-    return budgeted(replace(proposal, plan=plan, noted=kept), parent, records, request)
+    return budgeted(replace(proposal, plan=plan, kept_records=kept), parent, records, request)
 
 
 def _last_account(parent: Parent, records: Mapping[Key, Record], accounts: Accounts) -> Identity | None:

@@ -51,7 +51,7 @@ async def sample(
 ) -> Sample:
     """Render these groups as the parent's ServiceAccount, for the units that can have these targets and pass `among`."""
     found = Sample()
-    names = {unit_for(intent, key) for key in keys}
+    names = {unit_for(intent, key) for key in keys}  # "" stands for any unit
     if not groups or not keys:
         return found
     try:
@@ -86,8 +86,8 @@ async def _note_unknown(found: Sample, intent: Intent, keys: Set[Key], failures:
 
 def _is_out_of_reach(key: Key, failure: UnitProblem, intent: Intent) -> bool:
     """Whether a failed item can have targets only beside itself or in its unit, and this one is elsewhere."""
-    home = item_key(failure.item).namespace
-    if not home or key.namespace in ("", home, failure.unit):
+    item_namespace = item_key(failure.item).namespace
+    if not item_namespace or key.namespace in ("", item_namespace, failure.unit):
         return False
     return not any(can_reach(group, key.namespace) for group in intent.groups if group.for_each)
 

@@ -39,7 +39,9 @@ def unresolved_shared(rendering: Rendering, intent: Intent, world: Tenancy, reco
     """The targets of several units that a failed unit or item of this rendering may still want."""
     shared = records.of((SHARED,)) if rendering.problems else ()
     return frozenset(
-        key for key in shared if key in rendering.noted or not is_certainly_unwanted(rendering, intent, world, records[key])
+        key
+        for key in shared
+        if key in rendering.kept_records or not is_certainly_unwanted(rendering, intent, world, records[key])
     )
 
 

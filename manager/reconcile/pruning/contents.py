@@ -80,7 +80,7 @@ class OtherContents:
         self._parent = parent
         self._actor = actor
         self._now = now
-        self._asked = {parent.uid}
+        self._checked_parents = {parent.uid}
         self._recorded: dict[Key, set[str]] = {}  # the parents whose record of a target has been checked
 
     async def recorded(self, containers: Set[Key]) -> list[Content]:
@@ -95,8 +95,8 @@ class OtherContents:
     async def unrecorded(self, containers: Set[Key]) -> list[Content]:
         """The further contents that the live objects show."""
         found = await live_contents(self._plan_ctx.reader, containers, self._actor)
-        holders = {hold.parent async for _, item in paced(found) for hold in observe(item).holdings}
-        others = filter(None, map(self._plan_ctx.parent_of, holders - self._asked))
+        parent_uids = {hold.parent async for _, item in paced(found) for hold in observe(item).holdings}
+        others = filter(None, map(self._plan_ctx.parent_of, parent_uids - self._checked_parents))
         contents = await self._of_parents(others, containers)
 
         async for container, item in paced(found):
@@ -109,7 +109,7 @@ class OtherContents:
         plan_ctx = self._plan_ctx
         contents = []
         for other in others:
-            self._asked.add(other.uid)
+            self._checked_parents.add(other.uid)
             records = await plan_ctx.records_of(other) if plan_ctx.records_of else {}
             installed = (key for key in containers if is_installed_for(other, records.get(key)))
             contents += [Content(key, Stay.ORPHAN, f"the CRDs of the chart of {other}") for key in installed]

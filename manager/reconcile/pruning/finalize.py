@@ -66,8 +66,9 @@ async def finalize(ctx: ReconcileContext, state: ParentState, hooks: Hooks, save
 
 
 def give_up_on_finalizers(ctx: ReconcileContext, state: ParentState) -> Result:
-    """Stop waiting for deleted targets. One tenant's finalizer would otherwise keep a revert from all namespaces.
+    """Stop waiting for deleted targets that a finalizer keeps.
 
+    Otherwise one tenant could block the deletion of the parent, and a revert could not create it again for any namespace.
     A binding that still grants access to people keeps its record, so that the parent goes on reporting it.
     """
     result, since = Result(), state.retries.polling_since
@@ -101,7 +102,8 @@ async def give_up_without_account(ctx: ReconcileContext, state: ParentState) -> 
 
     since = state.missing_accounts
     if since and ctx.scheduler.plan_context(state.parent).keeps_roles(state.parent):
-        # The binding works without the ServiceAccount, so a target may go on waiting, as for a confirmation or another parent.
+        # The binding of the prune role works without the ServiceAccount, so only the denied targets are given up. The others
+        # go on waiting, as for a confirmation or another parent.
         by_accounts = {names: [each for each in records if each.reason in _DENIED] for names, records in by_accounts.items()}
         result.requeue_after(WHOLE, ctx.settings.account_grace)
     for accounts, records in by_accounts.items():

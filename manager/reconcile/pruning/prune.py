@@ -82,13 +82,14 @@ async def prune(
     *,
     stopped: Stopped = never,
     adjust: Callable[[Plan], Plan] | None = None,
-    planned: Tenancy | None = None,
+    planned_tenancy: Tenancy | None = None,
 ) -> Result:
     """Execute the removals that the delete budget has counted. Raises the problems of saving, and of reading other parents.
 
-    `planned` is the cached tenancy from before the plan. People's bindings come first, so that no other removal delays them.
+    `planned_tenancy` is the cached tenancy from before the plan.
+    People's bindings come first, so that no other removal delays them.
     """
-    pruning = await Pruning.of(ctx, state, plan, write, applies, planned)
+    pruning = await Pruning.of(ctx, state, plan, write, applies, planned_tenancy)
     pruning = replace(pruning, stopped=stopped, adjust=adjust)
     of_people, others = pruning.split(plan)
 
@@ -108,19 +109,19 @@ class Pruning:
     state: ParentState
     write: Save
     evidence: Evidence
-    planned: Tenancy
+    planned_tenancy: Tenancy
     stopped: Stopped = never
     adjust: Callable[[Plan], Plan] | None = None
     result: Result = field(default_factory=Result)
 
     @classmethod
     async def of(
-        cls, ctx: ReconcileContext, state: ParentState, plan: Plan, write: Save, applies: Applies, planned: Tenancy | None
+        cls, ctx: ReconcileContext, state: ParentState, plan: Plan, write: Save, applies: Applies, planned_tenancy: Tenancy | None
     ) -> "Pruning":
         """Gather the evidence. The arguments are those of `prune`."""
         plan_ctx = ctx.scheduler.plan_context(state.parent)
         evidence = await gather(plan_ctx, plan, state.for_gates(), applies, ctx.clock.now())
-        return cls(ctx, state, write, evidence, planned or plan_ctx.tenancy)
+        return cls(ctx, state, write, evidence, planned_tenancy or plan_ctx.tenancy)
 
     def split(self, plan: Plan) -> tuple[Plan, Plan]:
         """The removals of people's bindings, and the other decisions."""
@@ -132,33 +133,33 @@ class Pruning:
         ctx = self.ctx
         state = self.state
         executed: list[Decision] = []
-        early = {decision.key for decision in plan.decisions if decision.skips_wave}
+        skipping_wave = {decision.key for decision in plan.decisions if decision.skips_wave}
 
         async def again(stale: frozenset[Key]) -> Plan:
             fresh = await _plan(ctx, state, stale)  # it renders nothing, so it cannot tell which items have changed
-            fresh = fresh.having(replace(each, skips_wave=each.key in early) for each in fresh.decisions)
-            fresh = self._adjusted(await self._checked(judge(fresh, self.evidence, BEFORE_READS)))
+            fresh = fresh.having(replace(each, skips_wave=each.key in skipping_wave) for each in fresh.decisions)
+            fresh = self._adjusted(await self._pass_gates(judge(fresh, self.evidence, BEFORE_READS)))
             executed.extend(fresh.decisions)
             return fresh
 
         # The checks that take requests come last. The other parents may also be edited during the delay.
         state.put_removals(plan.having(removal for removal in plan.removals if _is_newly_confirmed(state, removal)))
         plan, delays = delay_pruning(ctx, state, judge(plan, self.evidence, BEFORE_READS))
-        plan = self._unstarted(self._adjusted(await self._checked(plan)))
+        plan = self._without_started(self._adjusted(await self._pass_gates(plan)))
         executed.extend(plan.decisions)
         self.result.merge(delays)
         self.result.merge(await apply_plan(ctx, state, plan, ApplyHooks(self.write, again, stopped=self.stopped)))
         self.result.merge(_requeue_waiting(ctx, state, executed))
 
-    def _unstarted(self, plan: Plan) -> Plan:
-        """In a slow reconcile, `revoke_early` and the step "prune" can reach the same bindings at the same time."""
+    def _without_started(self, plan: Plan) -> Plan:
+        """Drop the bindings that `revoke_early` has reached. In a slow reconcile, it runs beside the step "prune"."""
         started = {key for key in self.evidence.people if key in self.state.in_flight or key not in self.state.records}
         return plan.having(decision for decision in plan.decisions if decision.key not in started) if started else plan
 
     def _adjusted(self, plan: Plan) -> Plan:
         return self.adjust(plan) if self.adjust else plan
 
-    async def _checked(self, plan: Plan) -> Plan:
+    async def _pass_gates(self, plan: Plan) -> Plan:
         """Pass all gates, with the current state of the cluster, of the other parents and of this one."""
         if not plan.removals:
             return plan
@@ -166,19 +167,19 @@ class Pruning:
         parent = self.evidence.parent
         plan_ctx = self.ctx.scheduler.plan_context(parent)
         if parent.traits.hands_over:
-            plan_ctx, wanted = await confirm_removals(plan_ctx, parent, plan, self.planned, self.evidence.now)
-            plan = self._without(plan, wanted)
+            plan_ctx, still_wanted = await confirm_removals(plan_ctx, parent, plan, self.planned_tenancy, self.evidence.now)
+            plan = self._postpone(plan, still_wanted)
         evidence = replace(self.evidence, inventory=self.evidence.inventory._replace(leaving=state.leaving))
         plan = self._follow_claims(await pass_gates(plan_ctx, plan, evidence))
 
         if parent.traits.hands_over and not state.deleted_without_finalizer and not await _is_current(self.ctx, parent):
-            return self._without(plan, {removal.key for removal in plan.removals})
+            return self._postpone(plan, {removal.key for removal in plan.removals})
         if orphaned := [removal for removal in plan.removals if removal.reason == Reason.CONTAINS_ORPHAN]:
             state.put_removals(plan.having(orphaned))
             await self.write()  # after a crash, the records of their contents would be missing
         return plan
 
-    def _without(self, plan: Plan, outdated: set[Key]) -> Plan:
+    def _postpone(self, plan: Plan, outdated: set[Key]) -> Plan:
         """Leave these removals to a reconcile for which the watches have caught up."""
         if not outdated:
             return plan
@@ -191,9 +192,9 @@ class Pruning:
         evidence = judged.evidence
         if not any(evidence.claims.values()):
             return judged.plan
-        # The other parent is about to lose its source. Once both removals are due, it has no claim.
-        early = {key for key, claims in evidence.claims.items() if any(self._is_delayed(claim.via) for claim in claims)}
-        plan = self._without(judged.plan, early.difference(evidence.people))
+        # The other parent copies the target from one that this parent removes too. Its claim ends when both removals are due.
+        losing_source = {key for key, claims in evidence.claims.items() if any(self._is_delayed(claim.via) for claim in claims)}
+        plan = self._postpone(judged.plan, losing_source.difference(evidence.people))
         if any(needs_poll(decision, evidence) for decision in plan.decisions):
             self.result.requeue_after(WHOLE, SHORT_WAIT)
         self.state.add_sources(judged.sources)

@@ -45,7 +45,7 @@ def unfinished_bindings(proposal: Proposal) -> list[Decision]:
     bindings = (decision for decision in proposal.plan.decisions if is_binding(decision.key) and decision.verb not in PRUNES)
     bindings = (proposal.withheld.get(decision.key, decision) for decision in bindings)
     decided = [decision for decision in bindings if decision.item.desired is None or is_unapplied(decision)]
-    return decided + unrendered_bindings(proposal.noted.values())
+    return decided + unrendered_bindings(proposal.kept_records.values())
 
 
 def unrendered_bindings(records: Iterable[Record], has_left: Callable[[Record], bool] = lambda _record: False) -> list[Decision]:
@@ -101,7 +101,7 @@ async def judge_access(
 async def _remove_people(
     ctx: ReconcileContext, state: ParentState, owner: Owner, ending: list[tuple[Decision, frozenset[Person]]]
 ) -> dict[Key, Revocation]:
-    """Returns the failures."""
+    """Remove these people from their bindings. Returns the access that remains because a write has failed."""
     writers = asyncio.Semaphore(ctx.settings.width)
     failed = {}
     removed = []
@@ -109,7 +109,7 @@ async def _remove_people(
     async def attempt(decision: Decision, people: frozenset[Person]) -> None:
         try:
             async with writers:
-                async for ended in _apply_without(ctx, state, owner, decision, people):
+                async for ended in _remove_from_binding(ctx, state, owner, decision, people):
                     removed.append(f"{some(sorted(map(str, ended)))} from {decision.key}")
                     people -= ended
         except Problem as problem:
@@ -128,10 +128,10 @@ async def _remove_people(
     return failed
 
 
-async def _apply_without(
+async def _remove_from_binding(
     ctx: ReconcileContext, state: ParentState, owner: Owner, decision: Decision, people: frozenset[Person]
 ) -> AsyncIterator[frozenset[Person]]:
-    """Yields the people that it has removed. It may then still raise the problem that keeps the others."""
+    """Remove people from one binding, and yield those that are removed. It may then raise the problem that keeps the others."""
     key = decision.key
     found = await read_binding(ctx.cluster, owner, decision)
     record = state.records.get(key)

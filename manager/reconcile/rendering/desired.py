@@ -42,6 +42,7 @@ from policy.ssa.payload import Desired
 from policy.tenancy import BY_NAMESPACE, Tenancy, Unit, serves
 
 Answer = RenderedInstance | list[Document] | Problem
+"""The result of rendering one group for one unit or item."""
 
 
 @dataclass(slots=True)
@@ -51,15 +52,17 @@ class Rendering:
     desired: dict[Key, Desired] = field(default_factory=dict)
     problems: list[UnitProblem] = field(default_factory=list)
     unknown: set[str] = field(default_factory=set)
-    noted: dict[Key, Record] = field(default_factory=dict)
+    kept_records: dict[Key, Record] = field(default_factory=dict)  # of the targets with a faulty manifest
     instances: dict[str, RenderedInstance] = field(default_factory=dict)  # by unit
     failed: dict[str, Problem] = field(default_factory=dict)  # the units that could not be rendered at all
     observed: dict[Key, Live | None] = field(default_factory=dict)  # the live state on which a manifest depends
     failed_items: FailedItems = field(default_factory=FailedItems)
     unmerged: list[Desired] = field(default_factory=list)  # each accepted rendering, with its own unit and item
-    faults: list[tuple[str, Ref | None]] = field(default_factory=list)  # for `whole_items`
+    # The failed parts, each with its document if only the kind is unknown.
+    faults: list[tuple[str, Ref | None]] = field(default_factory=list)
     withheld: list[Desired] = field(default_factory=list)  # the renderings of the failed items
-    incomplete_items: FailedItems = field(default_factory=FailedItems)  # not those that have only lost a target
+    # `failed_items` without those that have only lost a target to a rival.
+    incomplete_items: FailedItems = field(default_factory=FailedItems)
 
     def fail(self, unit: str, problem: Problem, source: str = "", ref: Ref | None = None, group: GroupRef = NO_GROUP) -> None:
         """Record a problem. The desired targets of this unit are then not fully known."""
@@ -74,7 +77,7 @@ class Rendering:
 
     def next_plan(self, wait: float | None) -> float | None:
         """The seconds until the next plan: `wait`, unless a chart must be pulled again before that."""
-        retries = (made.generated.retry_after for made in self.instances.values() if made.generated)
+        retries = (instance.generated.retry_after for instance in self.instances.values() if instance.generated)
         return min((seconds for seconds in (wait, *retries) if seconds is not None), default=None)
 
     def failures(self, intent: Intent, world: Tenancy) -> Failures:
@@ -108,7 +111,7 @@ async def render(
     independent = {ref.path: frozenset[str]() if group.for_each else independent_targets(group) for group, ref in groups}
     documents: list[tuple[Document, Place]] = []
     async for origin, answer in paced(answers):
-        _note_answer(result, inputs, origin, answer)
+        _record_answer(result, inputs, origin, answer)
         if not isinstance(answer, Problem):
             documents += _with_places(inputs, owner, origin, answer, independent[origin.subject.ref.path])
 
@@ -132,20 +135,23 @@ def _with_whole_items(
     unread = {each.unit for each in result.problems if not each.item and each.only is None and groups[each.group.path].for_each}
     result.failed_items.targets.update(key for key, record in records.items() if record.item and record.unit in unread)
 
-    settled = whole_items(result.unmerged, records, result.failed_items, intent, result.faults)
+    settlement = whole_items(result.unmerged, records, result.failed_items, intent, result.faults)
     result.incomplete_items = result.failed_items
-    result.failed_items = settled.failed
-    result.unmerged = settled.working
-    result.withheld = settled.withheld
-    for target, problem in settled.refused:
+    result.failed_items = settlement.failed
+    result.unmerged = settlement.working
+    result.withheld = settlement.withheld
+    for target, problem in settlement.refused:
         result.problems.append(UnitProblem(target.unit, problem, target.groups[0].path, group=target.groups[0], item=target.item))
-    return settled.accepted
+    return settlement.accepted
 
 
 async def _contested_records(
     plan_ctx: PlanContext, inputs: Inputs, targets: Sequence[Desired], records: Mapping[Key, Record]
 ) -> dict[Key, Record]:
-    """The records of the rendered targets. Data that its item has left behind is refused to others only while it exists."""
+    """The records of the rendered targets.
+
+    An item must not get the data of another item. If that data no longer exists, its record loses its UID, and the name is free.
+    """
     found = {target.key: records[target.key] for target in targets if target.key in records}
 
     async def check(record: Record) -> None:
@@ -157,7 +163,7 @@ async def _contested_records(
     return found
 
 
-def _note_answer(result: Rendering, inputs: Inputs, origin: Origin, answer: Answer) -> None:
+def _record_answer(result: Rendering, inputs: Inputs, origin: Origin, answer: Answer) -> None:
     unit, _, ref, item = origin.subject
     for key, problem in origin.undecided:
         result.problems.append(UnitProblem(unit.key, problem, ref.path, group=ref, item=item, only=key))
@@ -236,12 +242,12 @@ def _mark_sources(result: Rendering, inputs: Inputs, intent: Intent) -> None:
             result.desired[key] = replace(result.desired[key], as_source=as_source)
 
 
-def _record_instance(result: Rendering, unit: Unit, made: RenderedInstance, group: GroupRef) -> None:
+def _record_instance(result: Rendering, unit: Unit, instance: RenderedInstance, group: GroupRef) -> None:
     """Record a rendered instance. If some sources failed, the rest is applied and nothing is pruned."""
-    result.instances[unit.key] = made
-    if made.generated is not None:
-        result.observed.update(made.generated.observed)
-    for problem in made.problems:
+    result.instances[unit.key] = instance
+    if instance.generated is not None:
+        result.observed.update(instance.generated.observed)
+    for problem in instance.problems:
         result.fail(unit.key, problem, group.path, group=group)
 
 
@@ -276,8 +282,10 @@ async def _render_subjects(
     if instances := [subject for subject in subjects if subject.group.instance is not None]:
         if plan_ctx.instances is None:
             raise Invalid(Reason.INVALID, f"{inputs.parent}: Templates cannot be rendered: the PlanContext has no `instances`")
-        made = await plan_ctx.instances.render(plan_ctx, inputs, intent, [(each.unit, each.group) for each in instances], now)
-        answers += zip(map(Origin, instances), made, strict=True)
+        rendered_instances = await plan_ctx.instances.render(
+            plan_ctx, inputs, intent, [(each.unit, each.group) for each in instances], now
+        )
+        answers += zip(map(Origin, instances), rendered_instances, strict=True)
     answers += [(Origin(subject), _prerendered_documents(subject.group)) for subject in subjects if subject.group.rendered]
 
     jobs = await Jobs(inputs).prepare([each for each in subjects if not each.group.rendered and each.group.instance is None])
@@ -348,7 +356,8 @@ def _record_fault(result: Rendering, ref: Ref, unit: str, tenant: str, problem: 
     known = _find_record(ref, unit, records)
     base = known or Record(ref, "", cluster_scoped=not ref.namespace, unit=unit, tenant=tenant)
     faulty = replace(base, ok=False, reason=problem.reason, message=str(problem)[:1024], remedy=problem.remedy)
-    result.noted[base.key] = base if is_blocked(base) else faulty  # only a valid manifest lifts a block of the delete budget
+    # Only a valid manifest lifts a block of the delete budget.
+    result.kept_records[base.key] = base if is_blocked(base) else faulty
 
 
 def _find_record(ref: Ref, unit: str, records: Mapping[Key, Record]) -> Record | None:

@@ -82,7 +82,7 @@ class Inputs:
     sources: dict[Source, set[str]] = field(default_factory=dict)
     unserved: bool = False  # a queried kind is not served yet, so it cannot be watched
     findings: dict[str, list[Finding]] = field(default_factory=dict)  # by unit
-    _seen: dict[int, tuple[list[Manifest], list[Manifest]]] = field(default_factory=dict)
+    _visible: dict[int, tuple[list[Manifest], list[Manifest]]] = field(default_factory=dict)
     _denials: Denials = field(default_factory=Denials)
     _reads: Reads = field(default_factory=dict)
     _local: Reads = field(default_factory=dict)  # of single units
@@ -111,7 +111,7 @@ class Inputs:
                 yield local
             finally:
                 self._local.clear()
-                self._seen.clear()
+                self._visible.clear()
                 self._screened.clear()
         if not self._shared_step.is_exceeded:
             keep(self._shared_step.size)
@@ -119,9 +119,9 @@ class Inputs:
 
     def visible(self, items: list[Manifest], *, status: bool) -> list[Manifest]:
         """A source as templates see it. All units get the same list, so that it is sent to a worker once."""
-        if id(items) not in self._seen:
-            self._seen[id(items)] = items, [visible(manifest, status=status) for manifest in items]
-        return self._seen[id(items)][1]
+        if id(items) not in self._visible:
+            self._visible[id(items)] = items, [visible(manifest, status=status) for manifest in items]
+        return self._visible[id(items)][1]
 
     async def query(self, subject: Subject, query: Query, place: str, purpose: Purpose) -> Screened:
         """The objects of a rendered query, before its `where`. Raises a Problem that names the field path `place`."""
@@ -131,19 +131,20 @@ class Inputs:
         namespace = source.namespace
 
         # Queries in each unit's own namespace share one cluster-wide watch.
-        follows = not query.namespace and namespace == unit.namespace and bool(unit.namespace)
-        follows = follows or (source.has_items and subject.owns_items_in(namespace))
-        watched = replace(source, namespace="") if follows else source
-        newest = self.intent.rollout is not None and subject.group.policy.rollout is Pace.IMMEDIATE
-        if self.common is not None and not follows and not newest:  # a rollout pins these
+        is_in_own_namespace = not query.namespace and namespace == unit.namespace and bool(unit.namespace)
+        is_in_own_namespace = is_in_own_namespace or (source.has_items and subject.owns_items_in(namespace))
+        watched = replace(source, namespace="") if is_in_own_namespace else source
+        unpinned = self.intent.rollout is not None and subject.group.policy.rollout is Pace.IMMEDIATE
+        if self.common is not None and not is_in_own_namespace and not unpinned:  # a rollout pins these
             self.readers.setdefault(source, set()).add(SourceReader(unit.key, subject.ref, bool(subject.item)))
         is_own_list = not (copied or query.name) and bool(namespace) and namespace == unit.namespace  # it may be templated
         local = is_own_list and self.intent.rollout is None
         with _with_field_path(place):
-            items = await self.read(source, unit.key if follows else "", watched, newest=newest, local=local)
+            items = await self.read(source, unit.key if is_in_own_namespace else "", watched, unpinned=unpinned, local=local)
         if (source, place) not in self._screened:
-            named = source if copied else watched  # all units share the source of a copy, also the one that contains it
-            self._screened[source, place] = self._screen(items, subject.group, query, named, place, purpose)
+            # All units share the source of a copy, also the one that contains it.
+            identifying_source = source if copied else watched
+            self._screened[source, place] = self._screen(items, subject.group, query, identifying_source, place, purpose)
         screened = self._screened[source, place]
         self.bases.note(subject, purpose, namespace, screened.items)
 
@@ -151,7 +152,7 @@ class Inputs:
             self._report_cycle(subject, query, cycle_finding(place, screened.looped[0]))
         elif query.name and not screened.items:
             self._report_missing(query, namespace, place, purpose)
-        is_shared = copied or (bool(namespace) and not follows)
+        is_shared = copied or (bool(namespace) and not is_in_own_namespace)
         self._note_use(source, SourceUse(place, is_shared, "" if copied else screened.query), screened)
         has_own_output = bool(items) and not (copied or query.name)
         if not screened.items and not screened.looped and not has_own_output:
@@ -186,18 +187,22 @@ class Inputs:
 
     def _note_use(self, source: Source, use: SourceUse, found: Screened) -> None:
         if (source, use) not in self._uses:
-            self._uses[source, use] = [Key(source.resource.group, source.resource.kind, *_place_of(item)) for item in found.items]
+            self._uses[source, use] = [
+                Key(source.resource.group, source.resource.kind, *_namespace_and_name(item)) for item in found.items
+            ]
 
     def _screen(
         self, items: list[Manifest], group: Group, query: Query, watched: Source, place: str, purpose: Purpose
     ) -> Screened:
-        if purpose is Purpose.ITEMS:  # this ID outlasts every edit, so that no target becomes an item for a moment
+        if purpose is Purpose.ITEMS:
+            # No edit of the query changes this ID. Otherwise the group's own targets would count as items for a moment.
             return screen(items, query_id(self.parent.uid, watched.resource.group, query.kind), reads_own=False)
 
         if place not in self._distinctions:
             self._distinctions[place] = distinction(self.all_groups or self.intent.groups, group, query)
-        named = watched if purpose is Purpose.COPY else replace(watched, selector="")  # a context's index outlasts an edit
-        own = query_id(self.parent.uid, watched.resource.group, str(named), query.index, self._distinctions[place])
+        # The index identifies a context, so an edit of its selector keeps the ID.
+        identifying_source = watched if purpose is Purpose.COPY else replace(watched, selector="")
+        own = query_id(self.parent.uid, watched.resource.group, str(identifying_source), query.index, self._distinctions[place])
         return screen(items, own, reads_own=purpose is Purpose.CONTEXT and reads_own_output(group, query), keys=query.keys)
 
     def _report_cycle(self, subject: Subject, query: Query, finding: Finding) -> None:
@@ -259,12 +264,15 @@ class Inputs:
         self.sources.setdefault(source, set()).add(unit)
 
     async def read(
-        self, source: Source, unit: str = "", watched: Source | None = None, *, newest: bool = False, local: bool = False
+        self, source: Source, unit: str = "", watched: Source | None = None, *, unpinned: bool = False, local: bool = False
     ) -> list[Manifest]:
-        """Read a source, and record it (or `watched`) as a source of the unit. A `local` one is kept only for this step."""
+        """Read a source, and record it (or `watched`) as a source of the unit.
+
+        An `unpinned` source is read anew, and not from the reads that a rollout pins. A `local` one is kept only for this step.
+        """
         self.watch(watched or source, unit)
         local = local or bool(unit)
-        shared = self._reads if newest or self.common is None else self.common
+        shared = self._reads if unpinned or self.common is None else self.common
         return await self._read_once(self._local if local else shared, source)
 
     async def _read_once(self, reads: Reads, source: Source) -> list[Manifest]:
@@ -287,10 +295,10 @@ class Inputs:
             listing = await self.reader.list(
                 source.resource, source.namespace, labels=source.selector, fields=_name_selector(source.only), actor=self.actor
             )
-        return sorted(listing.items, key=_place_of)
+        return sorted(listing.items, key=_namespace_and_name)
 
 
-def _place_of(item: Manifest) -> tuple[str, str]:
+def _namespace_and_name(item: Manifest) -> tuple[str, str]:
     return item["metadata"].get("namespace", ""), item["metadata"]["name"]
 
 

@@ -1,4 +1,4 @@
-"""Loads and saves the records of a parent's targets, in its status and in TargetRecords.
+"""Loads and saves the records of a parent's targets, in its status and in TargetRecords. A *shard* here is one TargetRecord.
 
 `policy.inventory.writes` defines the order of the writes, which ensures that a crash loses no target.
 `Inventory` raises the cluster's problems, and:
@@ -63,23 +63,25 @@ class Inventory:
         self.expected = 0  # how many records a running fan-out will have
         self.records: dict[Key, Record] = {}
         self.failure: Problem | None = None  # why the last write failed
-        self._limit = OBJECT  # bytes up to which items may fill the parent
+        self._byte_limit = OBJECT  # bytes up to which items may fill the parent
         self._cluster = cluster
         self._parent = parent  # its latest known version
-        self._record = record
-        self._resource = resource
-        self._inline = inline
+        self._record_resource = record
+        self._parent_resource = resource
+        self._inline = inline  # whether the status may list the records
         self._stored = StoredInventory()
         self._shards: dict[str, Manifest] = {}  # each stored shard's metadata
-        self._saved: RecordIndex | None = None  # it differs from `records` only in its changed keys
+        self._saved_index: RecordIndex | None = None  # it differs from `records` only in its changed keys
         self._sent: Manifest | None = None  # the status last sent, if the API server stored another one
-        self._unconfirmed: list[Manifest] = []  # other statuses that may be stored even if no other client wrote
-        self._proof = parent.uid if parent.traits.signed_status else ""  # admission protects the status of a permit
+        self._maybe_stored: list[Manifest] = []  # other statuses that may be stored even if no other client wrote
+        # Identifies the controller to admission, which protects the status of a permit.
+        self._admission_proof = parent.uid if parent.traits.signed_status else ""
 
     def after(self, parent: Parent) -> Parent:
-        """The parent from the latest response, with the saved status.
+        """The newer of `parent` and the latest response, with the saved status.
 
-        The response may be the only sign of a deletion just before the save: the watch's event has the same resourceVersion.
+        If the parent was deleted just before the save, only the response may show that.
+        The watch event of the deletion then has the same resourceVersion.
         """
         if not older(self._version, parent.resource_version):
             return Parent(parent.kind, self._parent.object | {"status": self._parent.status})
@@ -133,20 +135,20 @@ class Inventory:
         async for key, record in paced(self.records.items()):
             index[key] = record
         index.drain()
-        self._saved = index
+        self._saved_index = index
         return index
 
-    def see(self, parent: Parent) -> None:
+    def catch_up_with(self, parent: Parent) -> None:
         """Adopt the resourceVersion of a newer parent whose status is unchanged. That avoids a conflict on the next save."""
         if older(self._version, parent.resource_version) and parent.status == self._parent.status:
             self._parent = parent
 
     async def confirm(self) -> None:
         """After a write of the status that got no response, read whether it was stored. Raises like `write`."""
-        if self._unconfirmed:
+        if self._maybe_stored:
             await self._reload_parent()
-            if self._parent.status == self._unconfirmed[-1]:
-                self._unconfirmed = []
+            if self._parent.status == self._maybe_stored[-1]:
+                self._maybe_stored = []
 
     async def write(self, records: dict[Key, Record], status: Manifest) -> bool:
         """Save the records, and the status without the inventory's fields. Returns False if nothing changed."""
@@ -159,9 +161,9 @@ class Inventory:
         It is enough if no shard overflows, no rollout runs, and the API server confirms that the parent is unchanged.
         The number of shards changes only with the next `write`, so that no create waits for that.
         """
-        if records is not self._saved or self._unconfirmed or is_rolling_out(self.status):
+        if records is not self._saved_index or self._maybe_stored or is_rolling_out(self.status):
             return False
-        self._saved = None
+        self._saved_index = None
         keys = records.drain()
         plan = plan_shards(self._parent.uid, self._stored, records, keys)
         if plan is None:
@@ -187,26 +189,26 @@ class Inventory:
         await self._write_status(self.status | fields)
 
     async def _write(self, records: dict[Key, Record], status: Manifest) -> bool:
-        saved = self._saved
-        self._saved = None  # after a failure, the next save compares all records
+        saved = self._saved_index
+        self._saved_index = None  # after a failure, the next save compares all records
         index = records if isinstance(records, RecordIndex) else None
         keys: Collection[Key] = index.drain() if index is not None else ()
 
         uid = self._parent.uid
         plan = None
-        room = self._limit - stored_size(self._parent.object | {"status": status})
+        free_bytes = self._byte_limit - stored_size(self._parent.object | {"status": status})
         in_waves = is_rolling_out(status)
         if index is not None and index is saved and not self.any_count:
             plan = plan_update(
-                uid, self._stored, index, keys, inline=self._inline, room=room, expected=self.expected, in_waves=in_waves
+                uid, self._stored, index, keys, inline=self._inline, room=free_bytes, expected=self.expected, in_waves=in_waves
             )
-        # Both take a copy, because other tasks change the records during the writes.
+        # Both branches copy the records, because other tasks change the records during the writes.
         if plan is not None:
             updates = {key: records[key] for key in keys if key in records}
         else:
             updates = dict(records)
             keys = self.records.keys()
-            plan = await self._plan_all(updates, room, in_waves=in_waves)
+            plan = await self._plan_all(updates, free_bytes, in_waves=in_waves)
 
         await self._put_all(plan)
         try:
@@ -214,7 +216,7 @@ class Inventory:
         except Invalid:
             if not plan.status.get("processedItems"):
                 raise
-            self._limit = 0  # this server's limit may be lower than the default: keep all items out of the status
+            self._byte_limit = 0  # this server's limit may be lower than the default: keep all items out of the status
             return await self._write(records, status)
 
         self._note_saved(plan, keys, updates, index)
@@ -223,7 +225,7 @@ class Inventory:
         return bool(plan.puts or status_written or plan.drops)
 
     async def _put_all(self, plan: WritePlan) -> None:
-        """No write is still running when a failure is raised."""
+        """Write the shards. If one write fails, its error is raised only after the others have ended."""
         for writes in shard_writes(self._stored, plan):
             puts = (self._put(shard, content, plan) for shard, content in writes)
             for failure in filter(None, await asyncio.gather(*puts, return_exceptions=True)):
@@ -234,12 +236,12 @@ class Inventory:
             self.records.pop(key, None)
         self.records.update(updates)
         self._stored = plan.stored
-        self._saved = index
+        self._saved_index = index
 
-    async def _plan_all(self, records: dict[Key, Record], room: int, *, in_waves: bool) -> WritePlan:
+    async def _plan_all(self, records: dict[Key, Record], free_bytes: int, *, in_waves: bool) -> WritePlan:
         """Plan a write of all records. Many shards are encoded in a thread, because that would block the event loop."""
         planning = partial(
-            plan_write, inline=self._inline, room=room, any_count=self.any_count, expected=self.expected, in_waves=in_waves
+            plan_write, inline=self._inline, room=free_bytes, any_count=self.any_count, expected=self.expected, in_waves=in_waves
         )
         arguments = self._parent.uid, self._stored, records
         return planning(*arguments) if len(records) <= FULL else await asyncio.to_thread(planning, *arguments)
@@ -254,8 +256,8 @@ class Inventory:
 
     async def _target_records(self) -> Resource:
         """The resource of TargetRecords. A small inventory works without their CRD."""
-        self._record = self._record or await self._cluster.resource(API_VERSION, KIND)
-        return self._record
+        self._record_resource = self._record_resource or await self._cluster.resource(API_VERSION, KIND)
+        return self._record_resource
 
     async def _read(self) -> None:
         index = index_of(self._parent.uid, self._parent.status)
@@ -352,11 +354,11 @@ class Inventory:
             patch = merge_patch(self.status, wanted)
             if not patch:
                 return attempt > 0  # an earlier attempt succeeded, but its response was lost
-            self._unconfirmed.append(wanted)
+            self._maybe_stored.append(wanted)
             try:
                 answer = await self._send(patch, wanted)
             except (Gone, Invalid, Blocked):
-                self._unconfirmed.pop()  # it was certainly not stored
+                self._maybe_stored.pop()  # it was certainly not stored
                 raise
             except Stale:
                 await self._reload_parent()
@@ -367,18 +369,18 @@ class Inventory:
 
     async def _send(self, patch: Manifest, wanted: Manifest) -> Manifest:
         """Patch the status. A merge patch would drop the nulls in the targets of a permit, so a JSON patch sends those."""
-        where = self._resource, self._parent.namespace, self._parent.name
+        where = self._parent_resource, self._parent.namespace, self._parent.name
         if self._parent.traits.signed_status and _has_null_in_targets(patch):
             operations: list[Manifest] = [version_test(self._version), {"op": "add", "path": "/status", "value": wanted}]
-            return await self._cluster.json_patch(*where, operations, subresource="status", proof=self._proof)
+            return await self._cluster.json_patch(*where, operations, subresource="status", proof=self._admission_proof)
 
         body = {"metadata": {"resourceVersion": self._version}, "status": patch}
-        return await self._cluster.merge_patch(*where, body, subresource="status", proof=self._proof)
+        return await self._cluster.merge_patch(*where, body, subresource="status", proof=self._admission_proof)
 
     async def _reload_parent(self) -> None:
         """Read the parent's resourceVersion again. Raises Stale if another client has changed the status."""
         live = await _latest(self._cluster, self._parent)
-        if live.status != self._parent.status and live.status not in self._unconfirmed:
+        if live.status != self._parent.status and live.status not in self._maybe_stored:
             raise Stale(f"the status of {self._parent} was changed by another client")
         self._parent = live
         self._sent = None
@@ -386,7 +388,7 @@ class Inventory:
     def _accept(self, answer: Manifest, wanted: Manifest) -> None:
         # The API server may prune or default fields, so later versions are compared with its response.
         self._parent = Parent(self._parent.kind, {"status": wanted} | answer)
-        self._unconfirmed = []
+        self._maybe_stored = []
         self._sent = None if self._parent.status == wanted else wanted
 
 

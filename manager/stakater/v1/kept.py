@@ -26,7 +26,7 @@ async def disown_kept(ctx: ReconcileContext, state: ParentState) -> None:
     created = {key: record for key, record in state.records.items() if record.created}
     plan = (await propose_nothing(ctx.scheduler.plan_context(parent), parent, created, PlanRequest(ctx.clock.now()))).plan
     if all(await gathered(_disown(ctx, plan.owner, decision) for decision in plan.decisions)):
-        state.inventory.see(parent)
+        state.inventory.catch_up_with(parent)
         await state.inventory.amend({REFERENCES_CHECKED: True})
         state.use_saved_parent()
 

@@ -289,7 +289,7 @@ async def test_an_edit_of_the_spec_does_not_disturb_a_write():
 async def test_newer_parent_from_the_watch_avoids_a_conflict():
     objects, memory = await written(many(3))
     objects.put(PARENTS, parent(objects).object | {"spec": {"cordoned": True}})
-    memory.see(parent(objects))
+    memory.catch_up_with(parent(objects))
     await memory.write(many(4), {})
     assert objects.log == ["patch globaltenantresources baseline/status"]
 
@@ -297,7 +297,7 @@ async def test_newer_parent_from_the_watch_avoids_a_conflict():
 async def test_newer_parent_with_the_status_of_another_writer_is_still_stale():
     objects, memory = await written(many(3))
     objects.put(PARENTS, parent(objects).object | {"status": {"processedItems": []}})
-    memory.see(parent(objects))
+    memory.catch_up_with(parent(objects))
     with pytest.raises(Stale):
         await memory.write(many(4), {})
 

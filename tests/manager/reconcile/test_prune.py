@@ -90,7 +90,7 @@ async def test_a_target_that_the_current_tenancy_wants_stays_until_the_next_reco
     state.retries.postpone([MAP.key], since=0.0)
     ctx = replace(scene.ctx, settings=ControllerSettings(patience=5.0))
     result = await prune(
-        ctx, state, plan, save_nothing, NO_APPLIES, planned=tenancy([tenant("solar")], [space("solar-dev", of="solar")])
+        ctx, state, plan, save_nothing, NO_APPLIES, planned_tenancy=tenancy([tenant("solar")], [space("solar-dev", of="solar")])
     )
     assert (scene.cluster.sent, result.after) == ([], {WHOLE: OUTDATED_DELAY})
 

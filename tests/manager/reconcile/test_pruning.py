@@ -179,9 +179,9 @@ async def test_a_parent_with_another_condition_does_not_count_as_agreeing(scene)
     assert [bool(target.desired.peers) for target in compared] == [False, True]
 
 
-@pytest.mark.parametrize("few_homes", [0, 100])
-async def test_an_edit_that_the_watch_has_not_delivered_claims_a_target(scene, monkeypatch, few_homes):
-    monkeypatch.setattr("manager.reconcile.planning.peers.FEW_HOMES", few_homes)
+@pytest.mark.parametrize("few_namespaces", [0, 100])
+async def test_an_edit_that_the_watch_has_not_delivered_claims_a_target(scene, monkeypatch, few_namespaces):
+    monkeypatch.setattr("manager.reconcile.planning.peers.FEW_NAMESPACES", few_namespaces)
     scene.add_parent(other(group(config_map("unrelated")), **TENANT))
     scene.add_parent(other(generation=2, **TENANT), cached=False)
     assert await claims(scene)

@@ -43,7 +43,7 @@ def test_any_problem_keeps_a_target_whose_unit_was_lost_with_the_inventory(probl
         pytest.param(Rendering(), set(), id="no problem"),
         pytest.param(Rendering(problems=[PROBLEM]), set(), id="an unrelated item fails"),
         pytest.param(Rendering(problems=[PROBLEM], unknown={PROBLEM.unit}), {MAP.key}, id="a unit fails"),
-        pytest.param(Rendering(problems=[PROBLEM], noted={MAP.key: record()}), {MAP.key}, id="its manifest is faulty"),
+        pytest.param(Rendering(problems=[PROBLEM], kept_records={MAP.key: record()}), {MAP.key}, id="its manifest is faulty"),
     ],
 )
 def test_a_target_of_several_units_is_kept_if_a_failure_may_concern_it(rendering, kept):
