@@ -58,14 +58,14 @@ from policy.plan.writing.write_options import (
 )
 from policy.settings import DEFAULTS, ControllerSettings
 from policy.ssa.agreement import disputed
-from policy.ssa.entries import entries_of, replacing, with_entries
+from policy.ssa.entries import entries_of, entries_patch, with_entries
 from policy.ssa.fields import step
 from policy.ssa.hand_over import before_release
 from policy.ssa.merge_lists import Lists, merged_paths
 from policy.ssa.outcomes import after_create, remaining, with_owner
 from policy.ssa.ownership import field_manager
 from policy.ssa.payload import SERVER_SET, identity_only, is_mark
-from policy.ssa.simulate import falling, held_by_others, simulate_apply
+from policy.ssa.simulate import fields_lost_on_release, held_by_others, simulate_apply
 
 if TYPE_CHECKING:  # it loads a part of the embedded cluster, which the Python library does not need
     from manager.dryrun.folder import Folder
@@ -268,7 +268,7 @@ class DryRun:
 def _is_plain_release(decision: Decision, owner: Owner, live: Manifest) -> bool:
     """Whether the release is one apply. The patch that precedes other releases has no dry run."""
     prepared = before_release(live, owner.manager, decision.item.managed_by)
-    has_patch = decision.lost_entry_of or merged_paths(live, owner.parent) or replacing(live, entries_of(prepared))
+    has_patch = decision.lost_entry_of or merged_paths(live, owner.parent) or entries_patch(live, entries_of(prepared))
     return not has_patch and not owner.temporary
 
 
@@ -353,7 +353,7 @@ def preview_of(decision: Decision, owner: Owner, live: Manifest | None) -> Previ
     if live is None:
         return Preview()
     if decision.verb == Verb.RELEASE:
-        falls = falling(before_release(live, owner.manager, decision.item.managed_by), owner.manager)
+        falls = fields_lost_on_release(before_release(live, owner.manager, decision.item.managed_by), owner.manager)
         merged = merged_paths(live, owner.parent)  # such a list loses only the parent's entries
         return Preview(falls=tuple(path for path in falls if path not in merged))
     return _simulate(decision, owner, live) if decision.writes and decision.item.desired is not None else Preview()

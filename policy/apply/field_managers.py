@@ -4,7 +4,7 @@ import orjson
 
 from apis.meta import Manifest
 from policy.kube.argocd import application_of
-from policy.ssa.entries import Entries, entries_of, granted, is_own
+from policy.ssa.entries import Entries, entries_of, is_own, with_owned
 from policy.ssa.field_sets import ANNOTATIONS, Field, Fields, as_tree, fields_of, with_ancestors
 from policy.ssa.field_values import value_at, without_fields
 from policy.ssa.payload import LAST_APPLIED, SERVER_SET, normalise
@@ -116,8 +116,8 @@ def entries_before_apply(live: Manifest, manifest: Manifest) -> Entries | None:
         taken |= moved
         if moved != fields:  # this also turns `stringData` into `data`, where the API server looks for owners
             entries.append(entry | {"fieldsV1": as_tree(fields - moved)})
-    entries = granted(entries, own | {"manager": LAST_APPLIED_MANAGER}, as_tree(taken & _ANNOTATION))
-    return granted(entries, own, as_tree(taken - _ANNOTATION)) if taken else None
+    entries = with_owned(entries, own | {"manager": LAST_APPLIED_MANAGER}, as_tree(taken & _ANNOTATION))
+    return with_owned(entries, own, as_tree(taken - _ANNOTATION)) if taken else None
 
 
 def needs_migration(live: Manifest, manifest: Manifest) -> bool:
@@ -142,7 +142,7 @@ def client_side_patch(applied: Manifest, manifest: Manifest) -> Manifest:
     own = [entry for entry in entries_of(applied) if _is_own(entry) or entry.get("manager") == LAST_APPLIED_MANAGER]
     others = [entry for entry in entries_of(applied) if entry not in own]
     client_side = {"manager": CLIENT_SIDE, "operation": "Update", "apiVersion": manifest["apiVersion"]}
-    entries = granted(others, client_side, as_tree(fields_of(*own) | _ANNOTATION))
+    entries = with_owned(others, client_side, as_tree(fields_of(*own) | _ANNOTATION))
     version = applied["metadata"]["resourceVersion"]
     return {"metadata": {"resourceVersion": version, "managedFields": entries, "annotations": _annotation_for(manifest)}}
 

@@ -9,7 +9,7 @@ from functools import reduce
 from typing import Any
 
 from apis.meta import Manifest
-from policy.ssa.entries import Entries, entries_of, part_of, revoked
+from policy.ssa.entries import Entries, entries_of, part_of, with_disowned
 from policy.ssa.ownership import DATA_FIELDS, MANAGER_PREFIX, entry_of
 
 
@@ -35,7 +35,7 @@ def unshared(found: Manifest, holder: str, manifest: Manifest) -> Entries:
         for path in _dropped_paths(fields, part, (key,), replaced=key.removeprefix("f:") in maps)
     ]
     return [
-        entry if entry.get("manager", "").startswith(MANAGER_PREFIX) else reduce(revoked, paths, [entry])[0]
+        entry if entry.get("manager", "").startswith(MANAGER_PREFIX) else reduce(with_disowned, paths, [entry])[0]
         for entry in entries_of(found)
     ]
 

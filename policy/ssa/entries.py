@@ -1,6 +1,6 @@
 """Edits `metadata.managedFields`, to change who owns a field without changing its value.
 
-Each function returns the new list of entries. The API server accepts that list in a JSON patch (`replacing`).
+Each function returns the new list of entries. The API server accepts that list in a JSON patch (`entries_patch`).
 """
 
 from collections.abc import Iterable, Sequence
@@ -49,7 +49,7 @@ def predates_object(entry: Manifest, metadata: Manifest) -> bool:
     return (parse_time(created) - parse_time(written)).total_seconds() > 1
 
 
-def replacing(found: Manifest, entries: Entries) -> list[Manifest]:
+def entries_patch(found: Manifest, entries: Entries) -> list[Manifest]:
     """The JSON patch operations that store these entries. There are none if the object has them already."""
     stored = entries_of(found)
     same = len(entries) == len(stored) and all(_without_time(entry) in map(_without_time, stored) for entry in entries)
@@ -103,7 +103,7 @@ def below(entry: Manifest, path: Keys) -> Manifest | None:
     return fields
 
 
-def granted(entries: Entries, like: Manifest, fields: Manifest) -> Entries:
+def with_owned(entries: Entries, like: Manifest, fields: Manifest) -> Entries:
     """Add fields to the entry with the manager and operation of `like`. Without such an entry, `like` is added."""
     for at, entry in enumerate(entries):
         if not entry.get("subresource") and all(entry.get(key) == like[key] for key in ("manager", "operation")):
@@ -111,12 +111,12 @@ def granted(entries: Entries, like: Manifest, fields: Manifest) -> Entries:
     return [*entries, like | {"fieldsType": "FieldsV1", "fieldsV1": fields}] if fields else entries
 
 
-def with_granted(found: Manifest, like: Manifest, fields: Manifest) -> Manifest:
+def with_ownership(found: Manifest, like: Manifest, fields: Manifest) -> Manifest:
     """The object in which the entry with the manager and operation of `like` also owns these fields."""
-    return with_entries(found, granted(entries_of(found), like, fields))
+    return with_entries(found, with_owned(entries_of(found), like, fields))
 
 
-def revoked(entries: Entries, path: Keys) -> Entries:
+def with_disowned(entries: Entries, path: Keys) -> Entries:
     """Remove a field, and everything below it, from all entries."""
     return [entry | {"fieldsV1": _without(entry.get("fieldsV1") or {}, path)} for entry in entries]
 
@@ -135,7 +135,7 @@ def own_entry(holder: str, api_version: str) -> Manifest:
     return {"manager": field_manager(holder), "operation": "Apply", "apiVersion": api_version}
 
 
-def keeper(api_version: str) -> Manifest:
+def unknown_entry(api_version: str) -> Manifest:
     """The identity of the entry of `UNKNOWN`."""
     return {"manager": UNKNOWN, "operation": "Update", "apiVersion": api_version}
 
@@ -166,9 +166,9 @@ def with_rebuilt_entry(found: Manifest, holder: str, former: str, manifest: Mani
             kept.append(entry)
         elif others := reduce(_without, keys, entry["fieldsV1"]):  # a patch has marked the object as left behind
             kept.append(entry | {"fieldsV1": others})
-    kept = granted(kept, keeper(version), unknown)
+    kept = with_owned(kept, unknown_entry(version), unknown)
     unowned = field_set(path for path in keys if all(below(entry, path) is None for entry in kept))
-    return granted(kept, own_entry(holder, version), union(inherited, unowned))
+    return with_owned(kept, own_entry(holder, version), union(inherited, unowned))
 
 
 def minus(fields: Manifest, manifest: Any, *, created: bool) -> Manifest:
@@ -227,7 +227,7 @@ def with_unowned_keys_kept(found: Manifest, holder: str, manifest: Manifest | No
                 if below({"fieldsV1": mine}, (*path, f"f:{key}")) is None
                 for leaf in _leaves(value[key], (*path, f"f:{key}"))
             ]
-    return granted(entries, keeper(found["apiVersion"]), field_set(unowned))
+    return with_owned(entries, unknown_entry(found["apiVersion"]), field_set(unowned))
 
 
 def _leaves(value: Any, path: Keys) -> list[Keys]:

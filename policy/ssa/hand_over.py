@@ -3,13 +3,13 @@
 from collections.abc import Collection
 
 from apis.meta import PARENT_PREFIX, Manifest, text_at
-from policy.ssa.entries import Entries, entries_of, is_own, keeper, own_entry
+from policy.ssa.entries import Entries, entries_of, is_own, own_entry, unknown_entry
 from policy.ssa.field_sets import Fields, fields_of, is_content, named, within
 from policy.ssa.merge_lists import merged_paths
 from policy.ssa.ownership import Holding, field_manager, pending_owners_in, summarize
 from policy.ssa.payload import Desired
 from policy.ssa.transfer import Transfer, inherited, rendered
-from policy.ssa.writers import fixed, is_parent, without_marks
+from policy.ssa.writers import fixed_fields, is_parent, without_marks
 
 
 def from_parents(found: Manifest, desired: Desired, holders: Collection[str]) -> Transfer:
@@ -18,7 +18,7 @@ def from_parents(found: Manifest, desired: Desired, holders: Collection[str]) ->
     def passing(entry: Manifest) -> Fields:
         holder = next((holder for holder in holders if is_own(entry, holder)), "")
         fields = without_marks(fields_of(entry)) if holder else frozenset()
-        staying = fixed(fields, desired.key.kind) - rendered(fields, desired.manifest)
+        staying = fixed_fields(fields, desired.key.kind) - rendered(fields, desired.manifest)
         return fields - staying - _shared_lists(found, holder, desired)
 
     return Transfer(passing, previous=frozenset(map(field_manager, holders)))
@@ -60,7 +60,7 @@ def needs_fields(found: Manifest, holder: str, next_owner: str, desired: Desired
         return True
     falling -= _shared_lists(found, holder, desired)
     if _has_created(found, holder):
-        falling -= fixed(falling, desired.key.kind)  # `before_release` keeps them
+        falling -= fixed_fields(falling, desired.key.kind)  # `before_release` keeps them
     has_content = bool(desired.manifest.keys() - {"apiVersion", "kind", "metadata"})
     empties = _is_sole_author(found, holder) and any(map(is_content, falling))
     return bool(rendered(falling, desired.manifest)) or (has_content and empties)
@@ -90,5 +90,5 @@ def before_release(found: Manifest, holder: str, held: Collection[Holding]) -> M
         return inherited(found, own_entry(next_owner, version), giving(fields - ending - merged))
 
     shared = fields_of(*(entry for entry in entries_of(found) if not is_own(entry, holder)))
-    staying = fixed(fields, found["kind"]) - shared if _has_created(found, holder) else named(".roleRef") - shared
-    return inherited(found, keeper(version), giving(staying))
+    staying = fixed_fields(fields, found["kind"]) - shared if _has_created(found, holder) else named(".roleRef") - shared
+    return inherited(found, unknown_entry(version), giving(staying))

@@ -16,7 +16,7 @@ import orjson
 
 from apis.meta import LISTS_PREFIX, Manifest
 from apis.values import value_class
-from policy.ssa.entries import below, entries_of, field_set, granted, is_own, replacing, with_unowned_keys_kept
+from policy.ssa.entries import below, entries_of, entries_patch, field_set, is_own, with_owned, with_unowned_keys_kept
 from policy.ssa.fields import at
 from policy.ssa.ownership import MANAGER_PREFIX, pointer
 from policy.ssa.payload import digest_of
@@ -49,7 +49,7 @@ def lists_in(manifest: Manifest, paths: Collection[str]) -> Lists:
     return {path: value for path in paths if isinstance(value := at(manifest, _steps(path)), list)}
 
 
-def atomic(wanted: Lists, found: Manifest) -> Lists:
+def atomic_lists(wanted: Lists, found: Manifest) -> Lists:
     """The lists that server-side apply does not merge by itself. managedFields show single entries only for merged lists."""
     return {path: value for path, value in wanted.items() if not any(below(entry, _keys(path)) for entry in entries_of(found))}
 
@@ -58,7 +58,7 @@ def merged(manifest: Manifest, wanted: Lists, found: Manifest, member: Member) -
     """The manifest with the live lists plus the `wanted` entries, and with the record of those entries."""
     recorded: dict[str, list[str]] = {}
     for path, entries in wanted.items():
-        live = [] if is_anothers(found, member, path) else _live(found, path)
+        live = [] if is_owned_whole_by_others(found, member, path) else _live(found, path)
         mine, shared = _recorded_digests(found, member, path)
         by_digest = {digest_of(entry): entry for entry in entries}
         kept = [entry for entry in live if (digest := digest_of(entry)) in by_digest or digest not in mine - shared]
@@ -72,7 +72,7 @@ def merged(manifest: Manifest, wanted: Lists, found: Manifest, member: Member) -
     return _set_at(manifest, ("metadata", "annotations", member.annotation), orjson.dumps(recorded).decode())
 
 
-def leave(
+def unmerge_patch(
     found: Manifest, member: Member, *, merging: Collection[str] = (), manifest: Manifest | None = None, keep_unowned: bool = True
 ) -> list[Manifest]:
     """The JSON patch operations that remove the parent's entries from the recorded lists that it is no longer `merging`.
@@ -89,12 +89,12 @@ def leave(
         mine, shared = _recorded_digests(found, member, path)
         rest = [entry for entry in live if digest_of(entry) not in mine - shared]
         if rest:
-            keeper = {"manager": KEEPER, "operation": "Update", "apiVersion": found["apiVersion"]}
-            entries = granted(entries, keeper, field_set([_keys(path)]))
+            keeper_entry = {"manager": KEEPER, "operation": "Update", "apiVersion": found["apiVersion"]}
+            entries = with_owned(entries, keeper_entry, field_set([_keys(path)]))
         if rest != live and not lists_in(manifest or {}, (path,)):
             place = {"path": pointer(_steps(path))}
             operations.append(place | ({"op": "replace", "value": rest} if rest else {"op": "remove"}))
-    return [*operations, *replacing(found, entries)]
+    return [*operations, *entries_patch(found, entries)]
 
 
 def merged_paths(found: Manifest, uid: str) -> list[str]:
@@ -124,7 +124,7 @@ def _owners(found: Manifest, path: str) -> list[Manifest]:
     return [entry for entry in entries_of(found) if below(entry, _keys(path)) is not None]
 
 
-def is_anothers(found: Manifest, member: Member, path: str) -> bool:
+def is_owned_whole_by_others(found: Manifest, member: Member, path: str) -> bool:
     """Whether only other parents own a list, and apply it as a whole. After a merge, nothing would remove their entries."""
     managers = [entry.get("manager", "") for entry in _owners(found, path)]
     others = [name for name in managers if name.startswith(MANAGER_PREFIX) and name != member.holder]

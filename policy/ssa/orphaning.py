@@ -18,12 +18,21 @@ from apis.meta import (
 )
 from apis.values import value_class
 from policy.kube.velero import EXCLUDE_LABEL
-from policy.ssa.entries import entries_of, is_own, keeper, replacing, revoked, version_test, with_entries, with_granted
+from policy.ssa.entries import (
+    entries_of,
+    entries_patch,
+    is_own,
+    unknown_entry,
+    version_test,
+    with_disowned,
+    with_entries,
+    with_ownership,
+)
 from policy.ssa.field_sets import LABELS, Field, as_tree, fields_of
 from policy.ssa.origin import LEFT, PERMIT_MANAGER, PERMIT_TITLE, origin_value, origins, protection_in
 from policy.ssa.ownership import Holding, field_manager, may_exist, observe, pointer, without_finalizer, without_owner
 from policy.ssa.payload import digest_of, is_mark
-from policy.ssa.writers import guarding, is_permit, without_marks
+from policy.ssa.writers import guarding_fields, is_permit, without_marks
 
 
 def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bool]) -> list[Manifest]:
@@ -38,7 +47,7 @@ def orphan_patch(manifest: Manifest, manager: str, *, exists: Callable[[str], bo
     others, staying = _other_parents(manifest, manager, exists)
     operations: list[Manifest] = [version_test(metadata["resourceVersion"])]
     kept = entries_of(_with_shared_fields_kept(manifest, manager))
-    operations.extend(replacing(manifest, kept))
+    operations.extend(entries_patch(manifest, kept))
     for place in ("labels", "annotations"):
         gone = (key for key in metadata.get(place) or {} if is_mark(key) and not staying.need(key))
         operations.extend({"op": "remove", "path": pointer(("metadata", place, key))} for key in gone)
@@ -85,7 +94,7 @@ def locked_digest(found: Manifest) -> str:
         for key, value in (found["metadata"].get(place) or {}).items()
     }
     named = without_marks(frozenset(keys))
-    return digest_of([content, [[field, keys[field]] for field in sorted(named - guarding(named))]])
+    return digest_of([content, [[field, keys[field]] for field in sorted(named - guarding_fields(named))]])
 
 
 def _other_parents(manifest: Manifest, manager: str, exists: Callable[[str], bool]) -> tuple[list[Holding], "_RemainingParents"]:
@@ -100,7 +109,7 @@ def _with_shared_fields_kept(found: Manifest, holder: str) -> Manifest:
     if own is None or not permits or is_permit(own):  # the values of a permit must end with the other permits
         return found
     shared = without_marks(fields_of(own)) & fields_of(*permits)
-    return with_granted(found, keeper(own["apiVersion"]), as_tree(shared))
+    return with_ownership(found, unknown_entry(own["apiVersion"]), as_tree(shared))
 
 
 def with_label_for_others(found: Manifest, holder: str) -> Manifest:
@@ -111,7 +120,7 @@ def with_label_for_others(found: Manifest, holder: str) -> Manifest:
         return found
     own = [entry for entry in entries_of(found) if is_own(entry, holder)]
     others = [entry for entry in entries_of(found) if entry not in own]
-    return with_entries(found, [*others, *revoked(own, (*LABELS, f"f:{MANAGED}"))])
+    return with_entries(found, [*others, *with_disowned(own, (*LABELS, f"f:{MANAGED}"))])
 
 
 def own_marks(metadata: Manifest, uid: str) -> list[tuple[str, ...]]:

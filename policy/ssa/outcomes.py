@@ -5,7 +5,7 @@ from functools import reduce
 from typing import Any
 
 from apis.meta import ORPHANED, Manifest
-from policy.ssa.entries import entries_of, granted, is_own, own_entry, part_of, with_entries
+from policy.ssa.entries import entries_of, is_own, own_entry, part_of, with_entries, with_owned
 from policy.ssa.field_sets import Field, as_tree, fields_of, is_content, key_of, with_ancestors
 from policy.ssa.hand_over import before_release
 from policy.ssa.ownership import Holding, entry_of, extract, paths
@@ -32,7 +32,7 @@ def with_owner(before: Manifest, after: Manifest, body: Manifest, manager: str) 
         entries.append(entry | {"fieldsV1": as_tree(fields - lost)})
     scalars = (field for field in _scalars(body, ()) if key_of(field) or (is_content(field) and field not in _TYPE))
     owned = rendered(fields_of(*entries_of(before)), body).union(scalars)
-    return with_entries(after, granted(entries, own_entry(manager, body["apiVersion"]), as_tree(owned)))
+    return with_entries(after, with_owned(entries, own_entry(manager, body["apiVersion"]), as_tree(owned)))
 
 
 def _scalars(value: Any, path: Field) -> Iterator[Field]:

@@ -3,7 +3,7 @@
 from collections.abc import Collection
 
 from apis.meta import Manifest
-from policy.ssa.entries import entries_of, is_own, keeper, own_entry
+from policy.ssa.entries import entries_of, is_own, own_entry, unknown_entry
 from policy.ssa.field_sets import Field, Fields, containers_of, fields_of, named, with_ancestors, within
 from policy.ssa.field_values import value_at
 from policy.ssa.merge_lists import merged_paths
@@ -40,7 +40,7 @@ def over_co_owners(
     if locked:
         fields |= _dropped(found, desired, holder) - REPLICAS
     if only is not None:
-        fields = listed(fields, only)
+        fields = among_digests(fields, only)
 
     def passing(entry: Manifest) -> Fields:
         return frozenset() if _belongs_to(entry, (holder, *parents)) else fields
@@ -58,11 +58,11 @@ def exclusive_fields(found: Manifest, holder: str, earlier: str) -> str:
     applied = without_marks(_applied(found, holder))
     clients = (entry for entry in entries_of(found) if not entry.get("manager", "").startswith(MANAGER_PREFIX))
     yielded = fields_of(*filter(is_permit, entries_of(found)))
-    exclusive = (applied - fields_of(*clients)) | listed(applied | yielded, earlier)
+    exclusive = (applied - fields_of(*clients)) | among_digests(applied | yielded, earlier)
     return " ".join(sorted(map(_digest, exclusive))[:MAX_EXCLUSIVE])
 
 
-def listed(fields: Fields, digests: str) -> Fields:
+def among_digests(fields: Fields, digests: str) -> Fields:
     """Those of the fields that are in a result of `exclusive_fields`."""
     known = set(digests.split())
     return frozenset(field for field in fields if _digest(field) in known)
@@ -90,8 +90,8 @@ def changed_fields(found: Manifest, desired: Desired, fields: Fields) -> Fields:
 
     def is_replaced(field: Field) -> bool:
         wanted = value_at(manifest, field)
-        is_entered = field in containers and isinstance(wanted, dict | list)
-        return not is_entered and wanted != value_at(found, field)
+        is_container = field in containers and isinstance(wanted, dict | list)
+        return not is_container and wanted != value_at(found, field)
 
     return within(fields, filter(is_replaced, rendered(with_ancestors(fields), manifest) - merged))
 
@@ -113,6 +113,6 @@ def evicted(found: Manifest, desired: Desired, holder: str, local: Collection[st
     of_parents = fields_of(*(entry for entry in entries_of(found) if is_parent(entry) and entry not in leaving))
 
     version = desired.ref.api_version
-    kept = inherited(found, keeper(version), Transfer(lambda entry: staying if entry in leaving else frozenset()))
+    kept = inherited(found, unknown_entry(version), Transfer(lambda entry: staying if entry in leaving else frozenset()))
     rest = Transfer(lambda entry: fields if _belongs_to(entry, local) else frozenset(), claims=fields - staying - of_parents)
     return inherited(kept, own_entry(holder, version), rest), frozenset(map(field_manager, local))

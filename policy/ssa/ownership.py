@@ -101,12 +101,12 @@ class Holding:
     protection: str = ""  # `policy.protection` according to its origin annotation; "" if it has none
     lists: bool = False  # it has merged entries into lists (`policy.mergeLists`)
     data_keys: int = field(default=0, compare=False)  # how many keys it owns in DATA_FIELDS
-    orphans: bool = field(default=False, compare=False)  # see `Desired.states_orphan`; the index omits it
-    keeps: bool = False  # see `Desired.states_keep`
+    orphans: bool = field(default=False, compare=False)  # a library's owner with `deletion: Orphan`; the index omits it
+    keeps: bool = False  # `copyhold release --delete` must keep the object
     lineage: str = ""  # the fingerprint of its lineage annotation
     protects: bool = False  # it has `policy.protect`, or is the instance of a strict Template
     co_owned: bool = False  # it protects the object, and another field manager owns one of its fields too
-    earlier: str = ""  # the fingerprint of a permit's record of earlier values
+    exception_record: str = ""  # the fingerprint of a permit's record of the values that it has overridden
     title: str = field(default="", compare=False)  # the parent's name in messages; only in `Item.higher` and `Item.lower`
 
     @property
@@ -255,8 +255,7 @@ def _holdings(metadata: Manifest) -> Iterator[Holding]:
                 applied = fields["f:metadata"].get("f:annotations", ())
                 keeps = stated == KEEP and f"f:{ORPHAN_PREFIX}{uid}" in applied
                 lineage = annotations.get(f"{LINEAGE_PREFIX}{uid}", "") if f"f:{LINEAGE_PREFIX}{uid}" in applied else ""
-                # The digest includes the time, because a late apply from before a crash may change values without changing the
-                # fields.
+                # The time counts too, because a late apply from before a crash may change only the values of the same fields.
                 digest = digest_of([fields, entry.get("time")])
                 if holder.startswith(MANAGER_PREFIX):
                     protects = PROTECTED in labels and f"{TARGET_PREFIX}{uid}" in annotations

@@ -11,7 +11,7 @@ import orjson
 
 from apis.meta import Manifest, text_at
 from apis.values import value_class
-from policy.ssa.entries import Entries, entries_of, granted, part_of, union
+from policy.ssa.entries import Entries, entries_of, part_of, union, with_owned
 from policy.ssa.field_sets import ANNOTATIONS, LABELS, Field, Fields, as_tree, fields_of, has_key, key_of, with_ancestors
 from policy.ssa.payload import LAST_APPLIED, SERVER_SET, is_mark
 from policy.ssa.writers import clients, is_helm
@@ -68,7 +68,7 @@ def entries_after(live: Manifest, result: Manifest) -> Entries:
         changed = {field for field in leaves if reduce(part_of, field, live) != reduce(part_of, field, result)}
         taken |= {field for field in changed if reduce(part_of, field, result) is not None}
         entries.append(entry | {"fieldsV1": as_tree(fields - changed)} if changed else entry)
-    return granted(entries, _tool(live, result), as_tree(frozenset(taken)))
+    return with_owned(entries, _tool(live, result), as_tree(frozenset(taken)))
 
 
 def _tool(live: Manifest, manifest: Manifest) -> Manifest:

@@ -2,7 +2,7 @@
 
 from apis.meta import Manifest
 from apis.record import Record
-from policy.ssa.entries import field_set, own_entry, with_granted
+from policy.ssa.entries import field_set, own_entry, with_ownership
 from policy.ssa.ownership import observe, reference_path
 
 
@@ -25,7 +25,7 @@ def has_lost_reference(found: Manifest, holder: str, record: Record) -> bool:
     The recorded digest of the parent's managedFields entry then matches the entry with the reference put back.
     """
     uid = holder.rpartition("/")[2]
-    restored = with_granted(found, own_entry(holder, record.ref.api_version), field_set([reference_path(uid)]))
+    restored = with_ownership(found, own_entry(holder, record.ref.api_version), field_set([reference_path(uid)]))
     before = observe(restored).held_by(holder)
     return not refers_to(found, uid) and before is not None and before.fields == record.fields
 

@@ -36,7 +36,7 @@ def _owned_by_others(live: Manifest, holder: str) -> Manifest:
     return owned
 
 
-def falling(live: Manifest, manager: str) -> tuple[str, ...]:
+def fields_lost_on_release(live: Manifest, manager: str) -> tuple[str, ...]:
     """The fields that are removed or reset if this field manager releases its fields. Copyhold's metadata is left out."""
     mine = entry_of(live, manager) or {}
     others = set(paths(_owned_by_others(live, manager)))
@@ -146,14 +146,14 @@ def _merge_lists(live: list[Any], wanted: list[Any], owned: Manifest) -> list[An
 def _without(live: Any, mine: Manifest, wanted: Any, others: Manifest) -> Any:
     """Remove the fields that this field manager owned alone and no longer applies."""
     for key, nested in mine.items():
-        there = None if key == "." else _part(live, key)
-        if there is None:
+        live_part = None if key == "." else _part(live, key)
+        if live_part is None:
             continue
-        mine_still = part_of(wanted, key)
-        if mine_still is None and not _is_kept(others, key):
+        still_applied = part_of(wanted, key)
+        if still_applied is None and not _is_kept(others, key):
             live = _cut(live, key)
         elif nested.keys() - {"."}:
-            live = _put(live, key, _without(there, nested, mine_still, others.get(key, {})))
+            live = _put(live, key, _without(live_part, nested, still_applied, others.get(key, {})))
     return live
 
 

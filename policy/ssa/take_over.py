@@ -7,7 +7,7 @@ from apis.intent import Creation
 from apis.meta import TAKEN_FROM, Manifest, text_at
 from apis.values import value_class
 from policy.ssa.dropped import data_fields
-from policy.ssa.entries import Entries, entries_of, is_own, keeper
+from policy.ssa.entries import Entries, entries_of, is_own, unknown_entry
 from policy.ssa.field_sets import (
     ANNOTATIONS,
     LABELS,
@@ -32,8 +32,8 @@ from policy.ssa.writers import (
     TRACKING,
     applied_by_parents,
     clients,
-    fixed,
-    guarding,
+    fixed_fields,
+    guarding_fields,
     is_tracked,
     is_unknown,
     role_of,
@@ -53,48 +53,54 @@ class TakeOver:
     desired: Desired
     holder: str
 
-    def first(self, unowned: Fields = frozenset(), author: str = "") -> Transfer:
+    def from_previous_writer(self, unowned: Fields = frozenset(), author: str = "") -> Transfer:
         """The transfer from the previous writer. The `unowned` fields count as one more client.
 
         `author` names a local parent of an object that a parent has created. No third party is then taken for its writer.
         """
         if author:
-            return replace(self._from(self._tools()), taken_from=author)
+            return replace(self._from_entries(self._tools()), taken_from=author)
         if self._has_inherited():  # a third party must not be mistaken for the writer whose entry has already passed
-            return self._from(self._tools())
+            return self._from_entries(self._tools())
 
-        nobody = self._nobody(unowned)
-        return self._taking(self._tools() or self._main_writer([*self._clients(), nobody]), nobody)
+        unowned_entry = self._entry_of_unowned(unowned)
+        return self._with_unowned(self._tools() or self._main_writer([*self._clients(), unowned_entry]), unowned_entry)
 
-    def back(self, unowned: Fields) -> Transfer:
+    def from_own_orphan(self, unowned: Fields) -> Transfer:
         """The transfer of the fields that the parent has orphaned. All known clients are third parties."""
-        nobody = self._nobody(unowned)
-        return self._taking([*filter(is_unknown, self._clients()), nobody], nobody)
+        unowned_entry = self._entry_of_unowned(unowned)
+        return self._with_unowned([*filter(is_unknown, self._clients()), unowned_entry], unowned_entry)
 
-    def _nobody(self, unowned: Fields) -> Manifest:
-        return keeper(self.desired.ref.api_version) | {"fieldsV1": as_tree(frozenset(filter(is_content, unowned)))}
+    def _entry_of_unowned(self, unowned: Fields) -> Manifest:
+        """A managedFields entry for the content that has no owner, so that it can be treated like that of a client."""
+        return unknown_entry(self.desired.ref.api_version) | {"fieldsV1": as_tree(frozenset(filter(is_content, unowned)))}
 
-    def _taking(self, previous: Entries, nobody: Manifest) -> Transfer:
-        transfer = replace(self._from(previous), taken_from=self._origin(previous))
-        return replace(transfer, claims=transfer.claims | self._inheritable(nobody)) if nobody in previous else transfer
+    def _with_unowned(self, previous: Entries, unowned_entry: Manifest) -> Transfer:
+        """The transfer from the `previous` entries, including the unowned content if its entry is one of them."""
+        transfer = replace(self._from_entries(previous), taken_from=self._taken_from(previous))
+        return (
+            replace(transfer, claims=transfer.claims | self._inheritable(unowned_entry))
+            if unowned_entry in previous
+            else transfer
+        )
 
     def needs_unowned(self) -> bool:
         """Whether the previous writer may have left no entry, as in an object that was orphaned or restored."""
         return not self._has_inherited() and not self._tools()
 
-    def completing(self, roles: tuple[Role, ...]) -> Transfer:
+    def from_unfinished_takeover(self, roles: tuple[Role, ...]) -> Transfer:
         """The transfer of the fields that an unfinished takeover has left with the clients in these roles."""
         applied = applied_by_parents(self.found)
         is_child = (controller_of(self.found) or {}).get("uid") == self.holder.rpartition("/")[2]
         previous = [entry for entry in self._clients() if role_of(self.found, entry, applied, is_child=is_child) in roles]
-        transfer = self._from(previous)
+        transfer = self._from_entries(previous)
         return replace(
             transfer,
             passing=lambda entry: transfer.passing(entry) if entry in previous else frozenset(),
-            taken_from=self._origin(previous),
+            taken_from=self._taken_from(previous),
         )
 
-    def repeating(self) -> Transfer:
+    def from_repeated_apply(self) -> Transfer:
         """The transfer from a tool that has applied the same values again. They would stay when the parent drops them."""
         applied = fields_of({"fieldsV1": entry_of(self.found, self.holder)})
         duplicates = [entry for entry in self._clients() if fields_of(entry) <= applied]
@@ -107,7 +113,7 @@ class TakeOver:
             field for entry in previous for field in fields_of(entry) - self._inheritable(entry) if is_content(field)
         )
 
-    def _from(self, previous: Entries) -> Transfer:
+    def _from_entries(self, previous: Entries) -> Transfer:
         def passing(entry: Manifest) -> Fields:
             if entry in previous:
                 return self._inheritable(entry)
@@ -131,14 +137,14 @@ class TakeOver:
         """The clients that are known to write the whole object. One that has only added metadata to it does not count."""
         entries = self._clients()
         with_content = list(filter(self._overlap, entries))
-        is_bare = not any(map(self._overlap, entries_of(self.found)))
+        has_no_content = not any(map(self._overlap, entries_of(self.found)))
         controller = controller_of(self.found) if self.desired.key.kind != "Namespace" else None
         reference = [reference_path(controller["uid"])] if controller else []
 
         def is_tool(entry: Manifest) -> bool:
             fields = fields_of(entry)
             if entry.get("manager") in TOOLS:
-                return entry in with_content or is_bare or entry.get("operation") == "Update"
+                return entry in with_content or has_no_content or entry.get("operation") == "Update"
             return entry in with_content and (is_tracked(fields) or bool(within(fields, reference)))
 
         return list(filter(is_tool, entries))
@@ -156,7 +162,7 @@ class TakeOver:
     def _inheritable(self, entry: Manifest) -> Fields:
         manifest = self.desired.manifest
         fields = without_marks(fields_of(entry))
-        staying = fixed(fields, self.desired.key.kind) | guarding(fields)
+        staying = fixed_fields(fields, self.desired.key.kind) | guarding_fields(fields)
         staying |= {field for field in fields if has_key(field, TRACKING)}  # see `_claims`
         if is_unknown(entry):
             staying |= REPLICAS | {field for field in fields if not is_content(field)}
@@ -181,7 +187,8 @@ class TakeOver:
             claims |= {reference_path(owner["uid"]) for owner in metadata.get("ownerReferences") or ()}
         return frozenset(claims) - applied_by_parents(self.found)
 
-    def _origin(self, previous: Entries) -> str:
+    def _taken_from(self, previous: Entries) -> str:
+        """The value of the annotation TAKEN_FROM."""
         annotations = self.found["metadata"].get("annotations") or {}
         namespace = annotations.get("meta.helm.sh/release-namespace") or self.desired.key.namespace
         release = f"Helm release {namespace}/{annotations.get('meta.helm.sh/release-name', '')}"

@@ -8,7 +8,7 @@ from functools import reduce
 
 from apis.meta import TAKEN_FROM, Manifest, text_at
 from apis.values import value_class
-from policy.ssa.entries import entries_of, part_of, pinned, replacing
+from policy.ssa.entries import entries_of, entries_patch, part_of, pinned
 from policy.ssa.field_sets import Field, Fields, as_tree, fields_of
 from policy.ssa.ownership import pointer
 
@@ -69,7 +69,7 @@ def _is_metadata_map(field: Field) -> bool:
 
 def transfer_patch(found: Manifest, after: Manifest) -> list[Manifest]:
     """The JSON patch that stores the result of `inherited`. It is empty if nothing passes."""
-    operations = replacing(found, entries_of(after))
+    operations = entries_patch(found, entries_of(after))
     path = ("metadata", "annotations", TAKEN_FROM)
     if text_at(found, *path) != text_at(after, *path):
         if not found["metadata"].get("annotations"):

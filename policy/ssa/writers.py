@@ -92,12 +92,12 @@ class Writer(NamedTuple):
     metadata: str
 
 
-def fixed(fields: Fields, kind: str) -> Fields:
+def fixed_fields(fields: Fields, kind: str) -> Fields:
     """The fields that the cluster assigns, or that cannot be removed from an existing object."""
     return within(fields, _FIXED.get(kind, ()))
 
 
-def guarding(fields: Fields) -> Fields:
+def guarding_fields(fields: Fields) -> Fields:
     """The fields that stay with a tool, because the object or its data may depend on them."""
     keys = {field for field in fields if has_key(field, _GUARDING)}
     return within(fields, named(".metadata.finalizers", ".metadata.ownerReferences", ".status")) | keys
@@ -191,7 +191,12 @@ def writers_of(found: Manifest, applied: Fields, *, is_child: bool = False) -> t
     for entry in clients(found):
         fields = fields_of(entry)
         role = role_of(found, entry, applied, is_child=is_child)
-        extra = without_marks(fields) - with_ancestors(applied) - fixed(fields, found.get("kind", "")) - guarding(fields)
+        extra = (
+            without_marks(fields)
+            - with_ancestors(applied)
+            - fixed_fields(fields, found.get("kind", ""))
+            - guarding_fields(fields)
+        )
         if role is Role.OTHER:
             extra = frozenset(filter(is_content, extra - REPLICAS))
         content = frozenset(filter(is_content, extra))

@@ -23,7 +23,7 @@ from policy.plan.decide import Decision, Owner
 from policy.plan.writing.apply_body import Draft
 from policy.plan.writing.write_options import as_sole_owner, merge_maps, without, without_added_metadata
 from policy.ssa.dropped import data_fields
-from policy.ssa.entries import replacing
+from policy.ssa.entries import entries_patch
 from policy.ssa.ownership import controller_of, entry_of, extract, field_manager, pointer, without_owner
 from policy.ssa.payload import Desired, is_mark
 
@@ -37,7 +37,7 @@ def draft_apply(decision: Decision, desired: Desired, owner: Owner, found: Manif
     item = replace(decision.item, desired=desired)
     alone = as_sole_owner(replace(decision, item=item), owner, found)
     if alone != found:
-        before += replacing(found, alone["metadata"]["managedFields"])
+        before += entries_patch(found, alone["metadata"]["managedFields"])
         found = alone
 
     if desired.write_options.retain:

@@ -59,7 +59,9 @@ async def _release(options: ExecuteOptions, owner: Owner, decision: Decision) ->
 
 async def _restore_values(options: ExecuteOptions, owner: Owner, decision: Decision) -> Decision:
     mine = decision.item.live.held_by(owner.manager) if decision.item.live else None
-    found = await try_read(options.cluster, owner, decision, required=can_record(decision.key) and bool(mine and mine.earlier))
+    found = await try_read(
+        options.cluster, owner, decision, required=can_record(decision.key) and bool(mine and mine.exception_record)
+    )
     if found is None:
         return decision
     check_unchanged(decision, found)

@@ -30,9 +30,9 @@ from policy.plan.ownership.returning import may_return, orphan_digest
 from policy.plan.records import settle
 from policy.plan.rules import after_delete
 from policy.plan.writing.write_options import has_merged, list_member
-from policy.ssa.entries import entries_of, pinned, replacing, version_test
+from policy.ssa.entries import entries_of, entries_patch, pinned, version_test
 from policy.ssa.hand_over import before_release
-from policy.ssa.merge_lists import leave
+from policy.ssa.merge_lists import unmerge_patch
 from policy.ssa.orphaning import leaving_patch, orphan_patch, with_label_for_others
 from policy.ssa.ownership import Holding, field_manager, observe, pointer, without_owner
 from policy.ssa.payload import identity_only
@@ -98,7 +98,7 @@ async def prepare_release(
 ) -> Decision:
     """Store the managedFields of `prepared`, and remove the content that an empty apply would leave. Returns the new decision."""
     prepared = with_label_for_others(without_shared_maps(prepared, owner.manager), owner.manager)
-    operations = replacing(found, entries_of(prepared)) + leave(prepared, list_member(decision, owner))
+    operations = entries_patch(found, entries_of(prepared)) + unmerge_patch(prepared, list_member(decision, owner))
     if decision.labels_orphan:
         operations += _orphan_label(found)
     decision = await patch(options.cluster, owner, decision, pinned(found, operations)) or decision

@@ -26,7 +26,7 @@ from policy.plan.writing.write_options import (
     without_former_controller,
 )
 from policy.ssa.agreement import as_stored, without_managers
-from policy.ssa.entries import entries_of, pinned, replacing, unpinned
+from policy.ssa.entries import entries_of, entries_patch, pinned, unpinned
 from policy.ssa.merge_lists import Lists, lists_in
 from policy.ssa.origin import forgeable_annotations
 from policy.ssa.ownership import Live, field_manager, observe, pointer, without_finalizer
@@ -74,7 +74,7 @@ async def repair_ownership(cluster: Cluster, owner: Owner, decision: Decision) -
     operations = [{"op": "remove", "path": pointer(("metadata", "annotations", key))} for key in others]
     if decision.lost_entry_of:
         operations += without_former_controller(decision, found)
-        operations += replacing(found, rebuilt_entries(decision, owner, found))
+        operations += entries_patch(found, rebuilt_entries(decision, owner, found))
         operations += relocking_patch(decision.item, found)
     return await patch(cluster, owner, decision, pinned(found, operations))
 

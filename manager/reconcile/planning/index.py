@@ -7,7 +7,7 @@ Each object is one string with the fields of `Live`, in which "t" means terminat
 Each `Holding` starts with "c" for created or "a" for adopted, and the first letter of its protection. The other letters are
 `lists`, `keeps`, `protects` and `co_owned`:
 
-    <manager><c or a><O, F or -><L or -><fields>:<data_keys>[K][P][C],<lineage>,<earlier>
+    <manager><c or a><O, F or -><L or -><fields>:<data_keys>[K][P][C],<lineage>,<exception_record>
 
 Managers and finalizers are stored as numbers, because all targets of a parent have the same ones. `taken_from` and `writers`
 follow as JSON after a tab.
@@ -161,7 +161,7 @@ class TargetIndex:
         for hold in live.holdings:
             flags = f"{_MARKS.get(hold.mark, 'a')}{_LETTERS.get(hold.protection, '-')}{'L' if hold.lists else '-'}"
             letters = f"{'K' if hold.keeps else ''}{'P' if hold.protects else ''}{'C' if hold.co_owned else ''}"
-            details = f"{hold.data_keys}{letters},{hold.lineage},{hold.earlier}"
+            details = f"{hold.data_keys}{letters},{hold.lineage},{hold.exception_record}"
             parts.append(f"{self._use_name(hold.manager)}{flags}{hold.fields}:{details}")
         line = " ".join(parts)
         if live.taken_from or live.writers:
@@ -219,7 +219,7 @@ class TargetIndex:
 @lru_cache(maxsize=256)  # the copies of a target mostly have equal holdings
 def _parse_holding(manager: str, text: str) -> Holding:
     fields, _, details = text[3:].rpartition(":")
-    keys, lineage, earlier = details.split(",")
+    keys, lineage, exception_record = details.split(",")
     count = int(keys.rstrip("KPC"))
     return Holding(
         manager,
@@ -232,7 +232,7 @@ def _parse_holding(manager: str, text: str) -> Holding:
         lineage=lineage,
         protects="P" in keys,
         co_owned="C" in keys,
-        earlier=earlier,
+        exception_record=exception_record,
     )
 
 

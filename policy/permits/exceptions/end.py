@@ -12,15 +12,15 @@ from policy.ssa.entries import (
     PATCHER,
     Entries,
     entries_of,
+    entries_patch,
     field_set,
-    granted,
     is_own,
-    keeper,
     own_entry,
     pinned,
-    replacing,
-    revoked,
+    unknown_entry,
+    with_disowned,
     with_entries,
+    with_owned,
 )
 from policy.ssa.field_sets import (
     ANNOTATIONS,
@@ -102,14 +102,14 @@ def with_earlier_owners(item: Item, owner: Owner, found: Manifest) -> Manifest:
     stored = patched & {(*ANNOTATIONS, f"f:{OVERRIDDEN_PREFIX}{owner.parent}")}  # a parent has changed the record
 
     unowned = filter(is_entry, with_ancestors(field for field in returned if not record.earlier[field].owners))
-    rest = reduce(revoked, (*returned, *unowned, *stored), [entry for entry in entries_of(found) if entry not in writers])
-    entries = granted([*writers, *rest], own_entry(owner.manager, version), as_tree(stored))
+    rest = reduce(with_disowned, (*returned, *unowned, *stored), [entry for entry in entries_of(found) if entry not in writers])
+    entries = with_owned([*writers, *rest], own_entry(owner.manager, version), as_tree(stored))
     for field in returned:
         for identity in map(identity_of, record.earlier[field].owners):
             if not identity["manager"].startswith(MANAGER_PREFIX) or entry_of(found, identity["manager"]) is not None:
-                entries = granted(entries, identity | {"apiVersion": version}, field_set([field]))
+                entries = with_owned(entries, identity | {"apiVersion": version}, field_set([field]))
     edited = filter(is_entry, with_ancestors(current(record, found, owner.manager).superseded).intersection(record.earlier))
-    entries = granted(entries, keeper(version), as_tree(within(own, edited)))
+    entries = with_owned(entries, unknown_entry(version), as_tree(within(own, edited)))
     return with_entries(found, [entry for entry in entries if entry.get("fieldsV1")])
 
 
@@ -120,4 +120,4 @@ def removal_patch(item: Item, owner: Owner, found: Manifest) -> list[Manifest] |
         return None
     keys = [{"op": "remove", "path": pointer(path)} for path in own_marks(found["metadata"], owner.parent)]
     entries = [entry for entry in entries_of(found) if not is_own(entry, owner.manager)]
-    return pinned(found, [*keys, *differences(found, ended(item, owner, found)), *replacing(found, entries)])
+    return pinned(found, [*keys, *differences(found, ended(item, owner, found)), *entries_patch(found, entries)])

@@ -31,7 +31,7 @@ from policy.ssa.entries import entries_of, own_entry, pinned, with_entries
 from policy.ssa.field_sets import Field, fields_of, named, readable
 from policy.ssa.field_values import MISSING, differences, stored_at
 from policy.ssa.merge_lists import merged_paths
-from policy.ssa.overriding import changed_fields, listed
+from policy.ssa.overriding import among_digests, changed_fields
 from policy.ssa.ownership import MANAGER_PREFIX, pointer
 
 
@@ -106,7 +106,7 @@ def _conflicts(decision: Decision, owner: Owner, field: Field, before: Earlier) 
     """Whether a new value would have a conflict without the permit. A parent takes a protected field from its co-owners."""
     item = decision.item
     managers = {identity_of(name)["manager"] for name in before.owners} - {owner.manager, *(hold.manager for hold in item.lower)}
-    is_protected = (decision.created and decision.source.policy.protect) or listed(frozenset([field]), item.exclusive)
+    is_protected = (decision.created and decision.source.policy.protect) or among_digests(frozenset([field]), item.exclusive)
     if is_protected and owner.parent in before.owners:
         managers = {manager for manager in managers if manager.startswith(MANAGER_PREFIX)}
     return bool(managers and unforceable_conflicts(decision, {readable(field): ", ".join(managers)}))

@@ -32,7 +32,7 @@ from policy.plan.messages.failures import some
 from policy.plan.ownership.precedence import locks
 from policy.plan.ownership.ranking import ParentOf
 from policy.plan.writing.apply_body import PreparedApply
-from policy.ssa.entries import entries_of, granted, is_own, keeper, pinned, replacing
+from policy.ssa.entries import entries_of, entries_patch, is_own, pinned, unknown_entry, with_owned
 from policy.ssa.field_sets import Field, Fields, as_tree, containers_of, fields_of, is_entry, readable, with_ancestors, within
 from policy.ssa.field_values import MISSING, stored_at
 from policy.ssa.overriding import changed_fields
@@ -49,7 +49,7 @@ class PermitSide(ExceptionHooks):
 
     def with_overrides(self, item: Item, parent: Parent, parent_of: ParentOf, now: datetime) -> Item:
         """The item with the other exceptions of its object."""
-        others = ((other, each) for other, each in exceptions_of(item, parent, parent_of, now) if each.hold.earlier)
+        others = ((other, each) for other, each in exceptions_of(item, parent, parent_of, now) if each.hold.exception_record)
         item = replace(item, overrides=tuple(replace(each, continues=in_one_chain(parent, other)) for other, each in others))
         return item if parent.is_local else _with_protection(item)
 
@@ -71,7 +71,9 @@ class PermitSide(ExceptionHooks):
         body = in_live_order(left_out(writing.body, record.superseded), found)
         # After a loss of managedFields, a client's value has no owner, and would be removed with its map.
         unowned = rendered(frozenset(record.superseded), found) - with_ancestors(fields_of(*entries_of(found)))
-        keeping = pinned(found, replacing(found, granted(entries_of(found), keeper(found["apiVersion"]), as_tree(unowned))))
+        keeping = pinned(
+            found, entries_patch(found, with_owned(entries_of(found), unknown_entry(found["apiVersion"]), as_tree(unowned)))
+        )
 
         def record_annotation(after: Manifest) -> tuple[str, str]:
             return annotation(_completed(record, decision, owner, found, after), decision.key, owner.manager)

@@ -90,5 +90,5 @@ def _is_needed_by_another(item: Item, owner: Owner) -> bool:
     """Neither an exception nor this parent itself, under its UID from before a restore, keeps an object."""
     origin = restored_origin(item, owner)
     former_uid = "" if origin is None else origin.parent
-    exceptions = [override.hold for override in item.overrides if override.hold.earlier]
+    exceptions = [override.hold for override in item.overrides if override.hold.exception_record]
     return any(hold.parent != former_uid and hold not in exceptions for hold in (*item.managed_by, *item.protected_by))

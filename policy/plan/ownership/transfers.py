@@ -100,11 +100,15 @@ def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Field
     assert item.desired is not None  # noqa: S101 - only desired targets are applied
     take_over = TakeOver(found, item.desired, owner.manager)
     if decision.reason == Reason.TAKE_OVER:
-        yield take_over.back(unowned) if item.is_own_orphan else take_over.first(unowned, author=_local_author(item))
+        yield (
+            take_over.from_own_orphan(unowned)
+            if item.is_own_orphan
+            else take_over.from_previous_writer(unowned, author=_local_author(item))
+        )
     elif item.live is not None and _completes(decision, owner):
-        yield take_over.completing(unfinished_roles(item.record, item.live.taken_from))
+        yield take_over.from_unfinished_takeover(unfinished_roles(item.record, item.live.taken_from))
     elif _repeats(decision):
-        yield take_over.repeating()
+        yield take_over.from_repeated_apply()
 
     if item.transfer_from:
         yield from_parents(found, item.desired, item.transfer_from)

@@ -46,7 +46,7 @@ def yielding_fields(item: Item, live: Live, mine: Holding) -> str:
     """`Record.fields` after an apply that has yielded to exceptions. It changes if one ends, or loses a field to a client."""
     forces = item.desired is not None and item.desired.policy.force
     active = [override.hold.parent for override in item.overrides if override.active]
-    return f"{mine.fields}+{digest_of([forces, sorted(active), sorted(hold.earlier for hold in live.holdings)])}"
+    return f"{mine.fields}+{digest_of([forces, sorted(active), sorted(hold.exception_record for hold in live.holdings)])}"
 
 
 def metadata_differs(item: Item, desired: Desired, mine: Holding, owner: Owner) -> bool:

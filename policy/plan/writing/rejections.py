@@ -10,7 +10,18 @@ from policy.plan.decide import Decision, Owner
 from policy.plan.messages.remedies import RENAME
 from policy.plan.ownership.takeovers import was_taken
 from policy.plan.writing.recreation import changes_role, is_orphaning, may_recreate, replaces_data
-from policy.ssa.entries import UNKNOWN, below, entries_of, field_set, granted, is_own, own_entry, pinned, replacing, revoked
+from policy.ssa.entries import (
+    UNKNOWN,
+    below,
+    entries_of,
+    entries_patch,
+    field_set,
+    is_own,
+    own_entry,
+    pinned,
+    with_disowned,
+    with_owned,
+)
 from policy.ssa.fields import at, steps
 from policy.ssa.ownership import entry_of, is_item
 from policy.ssa.transfer import has_field
@@ -55,9 +66,9 @@ def take_leftovers_patch(decision: Decision, owner: Owner, found: Manifest, fiel
             may_take = desired.policy.force or bool(dropped) or (decision.created and others == {UNKNOWN})
             if not may_take or others & decision.item.superior_managers:
                 return []
-            entries = revoked(entries, path)
-        entries = granted(entries, own_entry(owner.manager, desired.ref.api_version), field_set([path]))
-    return pinned(found, replacing(found, entries))
+            entries = with_disowned(entries, path)
+        entries = with_owned(entries, own_entry(owner.manager, desired.ref.api_version), field_set([path]))
+    return pinned(found, entries_patch(found, entries))
 
 
 def _dropped_part(path: list[str], owned: Manifest, manifest: Manifest) -> list[str]:

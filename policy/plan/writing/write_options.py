@@ -20,10 +20,10 @@ from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.hooks import hooks_of
 from policy.plan.writing.apply_body import PreparedApply, to_apply
 from policy.ssa.dropped import unshared
-from policy.ssa.entries import UNKNOWN, Entries, pinned, replacing, with_entries, with_rebuilt_entry
+from policy.ssa.entries import UNKNOWN, Entries, entries_patch, pinned, with_entries, with_rebuilt_entry
 from policy.ssa.field_sets import as_tree, fields_of
 from policy.ssa.ignore_fields import ignoring
-from policy.ssa.merge_lists import Lists, Member, atomic, is_anothers, leave, lists_in, merged
+from policy.ssa.merge_lists import Lists, Member, atomic_lists, is_owned_whole_by_others, lists_in, merged, unmerge_patch
 from policy.ssa.ownership import controller_of, entry_of, extract, without_owner
 from policy.ssa.paths import parse
 from policy.ssa.payload import SERVER_SET, Desired, is_mark, payload
@@ -132,9 +132,9 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
             manifest = ignoring(manifest, found, fields, parse(path))
         manifest = restore_identity(without_added_metadata(manifest, desired), desired.manifest, desired.write_options.keep)
 
-    wanted = atomic({**lists_in(manifest, desired.policy.merge_lists), **(stored or {})}, found)
+    wanted = atomic_lists({**lists_in(manifest, desired.policy.merge_lists), **(stored or {})}, found)
     keep_unowned = _has_unowned_keys(replace(decision, created=created))
-    leaving = leave(found, list_member(decision, owner), merging=wanted, manifest=manifest, keep_unowned=keep_unowned)
+    leaving = unmerge_patch(found, list_member(decision, owner), merging=wanted, manifest=manifest, keep_unowned=keep_unowned)
     manifest = merged(manifest, wanted, found, list_member(decision, owner))
 
     uid = found["metadata"]["uid"]
@@ -146,7 +146,7 @@ def prepare_apply(decision: Decision, owner: Owner, found: Manifest, stored: Lis
     only_other_entries = wanted and decision.reason == Reason.DRIFTED and same(body, found)
     reason = Reason.CHANGED if only_other_entries else decision.reason
     decision = replace(decision, created=created, reason=reason)
-    shared = frozenset(path for path in wanted if not is_anothers(found, list_member(decision, owner), path))
+    shared = frozenset(path for path in wanted if not is_owned_whole_by_others(found, list_member(decision, owner), path))
     return PreparedApply(decision, body, tuple(pinned(found, [*draft.before, *leaving])), shared)
 
 
@@ -156,7 +156,7 @@ def as_sole_owner(decision: Decision, owner: Owner, found: Manifest) -> Manifest
     if desired is None or not (desired.write_options.retain or desired.write_options.owner is not None):
         return found
     entries = unshared(found, owner.manager, desired.manifest)
-    return with_entries(found, entries) if replacing(found, entries) else found
+    return with_entries(found, entries) if entries_patch(found, entries) else found
 
 
 def metadata_update(decision: Decision, owner: Owner, found: Manifest) -> Manifest:

@@ -13,7 +13,7 @@ from manager.dryrun.preview import FieldChange, OfflinePreview, Preview, changes
 from policy.plan.decide import Decision, Verb
 from policy.ssa.ownership import observe
 from policy.ssa.payload import payload
-from policy.ssa.simulate import falling, held_by_others, same, simulate_apply
+from policy.ssa.simulate import fields_lost_on_release, held_by_others, same, simulate_apply
 from tests.support.build import MANAGER, ME, OWNER, applied, entry, item, record, stored, want
 
 LABELS = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
@@ -161,7 +161,7 @@ def test_managed_fields_entry_of_the_status_is_ignored() -> None:
 
 
 def test_release_removes_the_fields_without_another_owner() -> None:
-    assert falling(there(), MANAGER) == (".data.mine", ".data.old")
+    assert fields_lost_on_release(there(), MANAGER) == (".data.mine", ".data.old")
 
 
 # The preview from files.

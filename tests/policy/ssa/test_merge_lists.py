@@ -4,7 +4,7 @@ import orjson
 import pytest
 
 from apis.meta import LISTS_PREFIX, Manifest
-from policy.ssa.merge_lists import Member, atomic, merged
+from policy.ssa.merge_lists import Member, atomic_lists, merged
 from policy.ssa.payload import digest_of
 from tests.support.build import MANAGER, ME, OTHER, stored
 
@@ -48,4 +48,4 @@ def test_a_list_that_the_parent_applied_as_a_whole_has_only_its_entries() -> Non
 @pytest.mark.parametrize(("fields", "paths"), [({}, [".list"]), ({'k:{"name":"t"}': {}}, [])])
 def test_a_list_with_keys_is_left_to_the_server(fields: Manifest, paths: list[str]) -> None:
     """Applying the other entries would make the parent their co-owner."""
-    assert list(atomic({".list": []}, stored({"manager": "kubectl", "fieldsV1": {"f:list": fields}}))) == paths
+    assert list(atomic_lists({".list": []}, stored({"manager": "kubectl", "fieldsV1": {"f:list": fields}}))) == paths

@@ -18,7 +18,7 @@ KEEP = ".metadata.annotations[helm.sh/resource-policy]"
 
 
 def taken(found, desired, unowned=""):
-    return inherited(found, own_entry(MANAGER, "v1"), TakeOver(found, desired, MANAGER).first(fields(unowned)))
+    return inherited(found, own_entry(MANAGER, "v1"), TakeOver(found, desired, MANAGER).from_previous_writer(fields(unowned)))
 
 
 @pytest.mark.parametrize(
