@@ -88,25 +88,25 @@ class Cache:
         self._update_indexes()
         return (self.parents[uid] for uid in sorted(self._by_reference.get(reference)))
 
-    def selecting(self, namespaces: Iterable[str], tenants: Iterable[str], world: Tenancy) -> set[str]:
+    def selecting(self, namespaces: Iterable[str], tenants: Iterable[str], tenancy: Tenancy) -> set[str]:
         """The UIDs of the parents whose scope may select one of these namespaces or Tenants."""
         self._update_indexes()
         found = set[str]()
         owners = set(tenants)
         for name in namespaces:
             found |= self._by_own_namespace.get(name)
-            if name in world.namespaces:
-                found |= self._by_namespace_selector.find(label_terms(labels_of(world.namespaces[name])))
-                owners.add(world.owner.get(name, ""))
+            if name in tenancy.namespaces:
+                found |= self._by_namespace_selector.find(label_terms(labels_of(tenancy.namespaces[name])))
+                owners.add(tenancy.owner.get(name, ""))
 
-        for name in world.tenants.keys() & owners:
-            found |= self._by_tenant_selector.find(label_terms(labels_of(world.tenants[name])))
-            found |= self._by_own_namespace.find(world.members(name))
+        for name in tenancy.tenants.keys() & owners:
+            found |= self._by_tenant_selector.find(label_terms(labels_of(tenancy.tenants[name])))
+            found |= self._by_own_namespace.find(tenancy.members(name))
         return found
 
-    def reaching(self, namespaces: set[str], world: Tenancy | None = None) -> list[Parent]:
+    def reaching(self, namespaces: set[str], tenancy: Tenancy | None = None) -> list[Parent]:
         """The parents that may have targets in these namespaces. "" stands for cluster-scoped targets."""
-        selecting = (self.parents[uid] for uid in self.selecting(namespaces, (), world or self.tenancy))
+        selecting = (self.parents[uid] for uid in self.selecting(namespaces, (), tenancy or self.tenancy))
         return [*selecting, *self._parents_referring_to("cluster-scoped" if "" in namespaces else "any namespace")]
 
     def sizes_in(self, tenant: str) -> dict[str, int]:

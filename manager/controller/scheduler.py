@@ -81,8 +81,8 @@ class ReplicaScheduler:
 
     async def _refresh(self, namespaces: Set[str] | None, *, all_tenants: bool) -> PlanContext:
         cache = self.triggers.cache
-        world = await current_tenancy(self.cluster, cache, namespaces, all_tenants=all_tenants)
-        return replace(self.plan_context(), tenancy=world, reaching=partial(cache.reaching, world=world))
+        tenancy = await current_tenancy(self.cluster, cache, namespaces, all_tenants=all_tenants)
+        return replace(self.plan_context(), tenancy=tenancy, reaching=partial(cache.reaching, tenancy=tenancy))
 
     def _parent_of(self, uid: str) -> Parent | None:
         """The cached parent, or the response to this replica's last write if that is newer."""

@@ -108,8 +108,8 @@ class Peers:
 
         namespaces = {key.namespace for key in removals}
         if not plan.owner.traits.has_groups and self._parent.namespace:
-            world = self._plan_ctx.tenancy  # the other instances of its team can render objects elsewhere too
-            namespaces.update((self._parent.namespace, *world.members(world.owner.get(self._parent.namespace, ""))))
+            tenancy = self._plan_ctx.tenancy  # the other instances of its team can render objects elsewhere too
+            namespaces.update((self._parent.namespace, *tenancy.members(tenancy.owner.get(self._parent.namespace, ""))))
         risks_data = any(has_data(removal.item.record) for removal in removals.values())
         for other in await self.reaching(namespaces):
             if not _may_take_over(other, risks_data=risks_data):
@@ -131,9 +131,9 @@ class Peers:
     async def reaching(self, namespaces: set[str]) -> list[Parent]:
         """The parents that may have targets in these namespaces. The cache is compared with a list, because a watch may lag."""
         plan_ctx = self._plan_ctx
-        world = plan_ctx.tenancy
-        tenants = {world.owner[name] for name in namespaces if name in world.owner}
-        tenant_namespaces = list(chain.from_iterable(map(world.members, tenants)))
+        tenancy = plan_ctx.tenancy
+        tenants = {tenancy.owner[name] for name in namespaces if name in tenancy.owner}
+        tenant_namespaces = list(chain.from_iterable(map(tenancy.members, tenants)))
         places = sorted(tenant_namespaces) if len(tenant_namespaces) <= FEW_NAMESPACES else [""]
 
         newer = await self._newer_than_cache(GLOBAL_RESOURCE, [""])

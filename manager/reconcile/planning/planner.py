@@ -182,10 +182,10 @@ def _unplanned(request: PlanRequest, selection: Selection, frozen: frozenset[str
     return lambda unit: unit in frozen or (unit in selection.units and unit not in planned)
 
 
-def _prunes_for_others(plan: Plan, intent: Intent, world: Tenancy, request: PlanRequest) -> bool:
+def _prunes_for_others(plan: Plan, intent: Intent, tenancy: Tenancy, request: PlanRequest) -> bool:
     """Whether a plan of some units removes a target that a failure in another unit could keep."""
     records = (removal.item.record for removal in plan.removals) if request.units is not None else ()
-    return any(may_be_kept_elsewhere(record, intent, world) for record in filter(None, records))
+    return any(may_be_kept_elsewhere(record, intent, tenancy) for record in filter(None, records))
 
 
 def _items_by_unit(units: frozenset[str] | None) -> dict[str, set[Key]]:
@@ -231,13 +231,13 @@ async def _decide(
     plan_ctx: PlanContext, parent: Parent, owner: Owner, items: list[Item], now: datetime
 ) -> tuple[Plan, float | None]:
     """The plan, and the seconds until its first wait for a restore ends."""
-    world = plan_ctx.tenancy
+    tenancy = plan_ctx.tenancy
     endings = plan_ctx.index.ending
     decided = [
-        unless_cordoned(unless_cleaned_up(decide(item, owner), endings, world.namespaces), parent, world)
+        unless_cordoned(unless_cleaned_up(decide(item, owner), endings, tenancy.namespaces), parent, tenancy)
         async for item in paced(items)
     ]
-    decided, wait = await_restore(decided, parent, world.namespaces, now)
+    decided, wait = await_restore(decided, parent, tenancy.namespaces, now)
     owner = replace(owner, argument=rbac_argument(parent, plan_ctx.rbac_options))
     return Plan(owner, in_apply_order(outside_foreign_namespaces(decided), temporary=owner.temporary)), wait
 

@@ -80,9 +80,9 @@ class Rendering:
         retries = (instance.generated.retry_after for instance in self.instances.values() if instance.generated)
         return min((seconds for seconds in (wait, *retries) if seconds is not None), default=None)
 
-    def failures(self, intent: Intent, world: Tenancy) -> Failures:
+    def failures(self, intent: Intent, tenancy: Tenancy) -> Failures:
         """The failed units and items."""
-        return Failures(intent, world, self.unknown, self.failed_items)
+        return Failures(intent, tenancy, self.unknown, self.failed_items)
 
 
 async def render(

@@ -162,17 +162,17 @@ def _refusal(rendering: Desired, rival: Desired | Record | None) -> Invalid:
 
 
 def check_namespace(
-    target: Desired, group: Group, unit: Unit, world: Tenancy, reserved: frozenset[str], *, confined: bool
+    target: Desired, group: Group, unit: Unit, tenancy: Tenancy, reserved: frozenset[str], *, confined: bool
 ) -> None:
     """Raise a Problem unless an item may have a target in its namespace. A TenantResource is `confined` to its Tenant."""
     namespace = target.ref.namespace
     if namespace in ("", unit.namespace):
         return
     what = f"{target.sources[0]}: {target.ref}"
-    if confined and (world.owner.get(namespace) != unit.tenant or is_reserved(namespace, reserved)):
+    if confined and (tenancy.owner.get(namespace) != unit.tenant or is_reserved(namespace, reserved)):
         remedy = "set metadata.namespace to one of its namespaces, or ask an administrator to use a GlobalTenantResource"
         raise Blocked(Reason.FOREIGN_NAMESPACE, advised(f"{what}: a TenantResource stays inside Tenant {unit.tenant}", remedy))
-    if world.reserves(namespace, reserved) and namespace != item_key(target.item).namespace and not _states(group, namespace):
+    if tenancy.reserves(namespace, reserved) and namespace != item_key(target.item).namespace and not _states(group, namespace):
         remedy = "correct the item, or write that name in metadata.namespace"
         raise Invalid(
             Reason.FOREIGN_NAMESPACE, advised(f"{what}: an item cannot choose the reserved namespace {namespace}", remedy)

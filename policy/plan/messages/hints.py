@@ -53,7 +53,7 @@ class ScopeHints:
 
 
 def scope_hints(
-    intent: Intent, world: Tenancy, selection: Selection, reserved: frozenset[str], likely: Collection[str] = ()
+    intent: Intent, tenancy: Tenancy, selection: Selection, reserved: frozenset[str], likely: Collection[str] = ()
 ) -> ScopeHints:
     """The hints about a selection. Those of a TenantResource reveal nothing about namespaces outside its tenant.
 
@@ -63,16 +63,16 @@ def scope_hints(
     if intent.family is not Family.NATIVE or kind == ScopeKind.NONE:
         return ScopeHints()
 
-    unclear = (UNCLEAR,) if world.unclear and kind in WITH_TENANTS else ()
-    unclear = (world.unknown,) if world.unknown else unclear
+    unclear = (UNCLEAR,) if tenancy.unclear and kind in WITH_TENANTS else ()
+    unclear = (tenancy.unknown,) if tenancy.unknown else unclear
     if kind in WITH_TENANTS and not selection.tenants:
-        return ScopeHints((*unclear, _no_tenant(intent, world) + _or_capsule(world)))
+        return ScopeHints((*unclear, _no_tenant(intent, tenancy) + _capsule_remedy(tenancy)))
     if kind == ScopeKind.TENANT:
         return ScopeHints(unclear)
 
-    scope = _Scope(intent, world, selection, reserved)
-    if not selection.units and not scope.withheld and not intent.scope.home:
-        empty = f"the selected Tenants have no namespaces ({_format_names(selection.tenants)}): {_assign(intent, world)}"
+    scope = _Scope(intent, tenancy, selection, reserved)
+    if not selection.units and not scope.reserved_in_scope and not intent.scope.home:
+        empty = f"the selected Tenants have no namespaces ({_format_names(selection.tenants)}): {_tenant_remedy(intent, tenancy)}"
         return ScopeHints((*unclear, empty if selection.tenants else "no namespace exists: create one"))
 
     groups = intent.groups
@@ -83,50 +83,52 @@ def scope_hints(
     )
 
 
-def default_scope_hints(intent: Intent, world: Tenancy) -> tuple[str, ...]:
+def default_scope_hints(intent: Intent, tenancy: Tenancy) -> tuple[str, ...]:
     """The hints for a GlobalTenantResource whose author may have forgotten `scope`. Admission sees only its default."""
     scope = intent.scope
     is_default = scope.kind == ScopeKind.NAMESPACE and scope.tenants is None and not scope.home
-    if not is_default or world.unknown or not world.namespaces:
+    if not is_default or tenancy.unknown or not tenancy.namespaces:
         return ()
-    return scope_hints(intent, world, select(intent, world), frozenset()).unmatched
+    return scope_hints(intent, tenancy, select(intent, tenancy), frozenset()).unmatched
 
 
-def _or_capsule(world: Tenancy) -> str:
-    return f"; {USE_CAPSULE}" if world.has_capsule and world.source is TenantSource.COPYHOLD else ""
+def _capsule_remedy(tenancy: Tenancy) -> str:
+    return f"; {USE_CAPSULE}" if tenancy.has_capsule and tenancy.source is TenantSource.COPYHOLD else ""
 
 
-def _rescope(intent: Intent, scope: str) -> str:
+def _scope_remedy(intent: Intent, scope: str) -> str:
     """The remedy to change the scope. The CRD refuses a tenantSelector in a scope without Tenants."""
     return f"{'' if intent.scope.tenants is None else 'remove spec.tenantSelector and '}set spec.scope: {scope}"
 
 
-def _assign(intent: Intent, world: Tenancy, names: Iterable[str] = ()) -> str:
+def _tenant_remedy(intent: Intent, tenancy: Tenancy, names: Iterable[str] = ()) -> str:
     """The remedy for these namespaces without a Tenant."""
-    if labelled := next(filter(None, (ineffective_label(name, world) for name in names)), ""):
+    if labelled := next(filter(None, (ineffective_label(name, tenancy) for name in names)), ""):
         return labelled
-    capsule = world.source is TenantSource.CAPSULE
+    capsule = tenancy.source is TenantSource.CAPSULE
     how = f"they need {CAPSULE_MEMBER}" if capsule else f"by default with the label {TENANT_LABEL}=<tenant>"
-    return f"add namespaces to a Tenant ({how}), or {_rescope(intent, 'AllNamespaces')}{_or_capsule(world)}"
+    return f"add namespaces to a Tenant ({how}), or {_scope_remedy(intent, 'AllNamespaces')}{_capsule_remedy(tenancy)}"
 
 
-def _no_tenant(intent: Intent, world: Tenancy) -> str:
-    noun = "Capsule Tenant" if world.source is TenantSource.CAPSULE else "Tenant"
-    if any(not terminating(tenant) for tenant in world.tenants.values()):
+def _no_tenant(intent: Intent, tenancy: Tenancy) -> str:
+    noun = "Capsule Tenant" if tenancy.source is TenantSource.CAPSULE else "Tenant"
+    if any(not terminating(tenant) for tenant in tenancy.tenants.values()):
         return f"spec.tenantSelector {_quote(intent.scope.tenants)} matches no {noun}: correct it, or label a Tenant"
     other = "AllNamespaces" if intent.scope.kind == ScopeKind.NAMESPACE else "None"
-    return f"no {noun} exists, and scope {intent.scope.kind} serves only Tenants: create a Tenant, or {_rescope(intent, other)}"
+    return (
+        f"no {noun} exists, and scope {intent.scope.kind} serves only Tenants: create a Tenant, or {_scope_remedy(intent, other)}"
+    )
 
 
 class _Scope:
     """The hints about each group of a parent whose units are namespaces."""
 
-    def __init__(self, intent: Intent, world: Tenancy, selection: Selection, reserved: frozenset[str]) -> None:
+    def __init__(self, intent: Intent, tenancy: Tenancy, selection: Selection, reserved: frozenset[str]) -> None:
         self._intent = intent
-        self._world = world
+        self._tenancy = tenancy
         self._selection = selection
         self._reserved = reserved
-        self.withheld = [name for name in world.reserved(reserved) if in_scope(intent, world, name)]
+        self.reserved_in_scope = [name for name in tenancy.reserved(reserved) if in_scope(intent, tenancy, name)]
 
     def unmatched(self, group: Group, likely: Iterable[str]) -> Iterator[str]:
         """Hints about filters that match nothing, or else about exact names that are not in the scope."""
@@ -136,23 +138,23 @@ class _Scope:
 
         units = self._selection.units
         first = (name for name in chain(exact_names(group), likely) if name in units)
-        if not any(self._matching(group, names) for names in (self.withheld, first, units)):
+        if not any(self._matching(group, names) for names in (self.reserved_in_scope, first, units)):
             yield f"{filters} {self._matches_nothing(group)}"
-        elif absent := sorted(name for name in exact_names(group) if not in_scope(self._intent, self._world, name)):
+        elif absent := sorted(name for name in exact_names(group) if not in_scope(self._intent, self._tenancy, name)):
             yield f"the named namespaces {_format_names(absent)} {self._are_absent(absent)}"
 
     def _matching(self, group: Group, names: Iterable[str]) -> bool:
-        return any(matches(group, self._world.namespaces[name]) for name in names)
+        return any(matches(group, self._tenancy.namespaces[name]) for name in names)
 
     def _matches_nothing(self, group: Group) -> str:
         if self._intent.scope.home:
             return f"matches no namespace of Tenant {self._selection.tenants[0]}: correct it"
 
-        namespaces = self._world.namespaces.items()
+        namespaces = self._tenancy.namespaces.items()
         found = sorted(name for name, namespace in namespaces if not terminating(namespace) and matches(group, namespace))
-        if free := [name for name in found if name not in self._world.owner]:
-            remedy = _assign(self._intent, self._world, free)
-            return f"matches namespaces without a Tenant ({_format_names(free)}), which are not served: {remedy}"
+        if without_tenant := [name for name in found if name not in self._tenancy.owner]:
+            remedy = _tenant_remedy(self._intent, self._tenancy, without_tenant)
+            return f"matches namespaces without a Tenant ({_format_names(without_tenant)}), which are not served: {remedy}"
         if found:
             return f"matches only namespaces of Tenants that are not selected ({_format_names(found)}): check spec.tenantSelector"
         return "matches no namespace: correct it, or create a namespace that matches"
@@ -160,26 +162,26 @@ class _Scope:
     def _are_absent(self, names: Sequence[str]) -> str:
         if self._intent.scope.home:
             return f"are not in Tenant {self._selection.tenants[0]}: correct the names"
-        if self._intent.scope.kind == ScopeKind.NAMESPACE and any(name in self._world.namespaces for name in names):
-            return f"are not in a selected Tenant: {_assign(self._intent, self._world, names)}"
+        if self._intent.scope.kind == ScopeKind.NAMESPACE and any(name in self._tenancy.namespaces for name in names):
+            return f"are not in a selected Tenant: {_tenant_remedy(self._intent, self._tenancy, names)}"
         return "do not exist: correct the names, or create the namespaces"
 
     def expected(self, group: Group) -> frozenset[str]:
         """The reserved namespaces that need no hint. A group for all namespaces is not meant to include them."""
         names = group.namespace_names
         selector = group.namespace_selector
-        asks_by_name = names is not None and names.include
-        asks = asks_by_name or (selector is not None and not selector.matches({}))
-        if asks or self._intent.scope.kind == ScopeKind.NAMESPACE:
+        selects_by_name = names is not None and names.include
+        selects_explicitly = selects_by_name or (selector is not None and not selector.matches({}))
+        if selects_explicitly or self._intent.scope.kind == ScopeKind.NAMESPACE:
             return frozenset()
-        return BUILT_IN.union(self._reserved, filter(self._world.preset_reserves, self.withheld))
+        return BUILT_IN.union(self._reserved, filter(self._tenancy.preset_reserves, self.reserved_in_scope))
 
     def left_out(self, group: Group, expected: frozenset[str] = frozenset()) -> Iterator[str]:
         """The reserved namespaces that the group matches and does not serve, except for the expected ones."""
         units = self._selection.units
-        world = self._world
-        wanted = (name for name in self.withheld if name not in expected and matches(group, world.namespaces[name]))
-        left = [name for name in wanted if name not in units or not serves(group, units[name], world)]
+        tenancy = self._tenancy
+        wanted = (name for name in self.reserved_in_scope if name not in expected and matches(group, tenancy.namespaces[name]))
+        left = [name for name in wanted if name not in units or not serves(group, units[name], tenancy)]
         if left and self._intent.scope.home:
             remedy = "ask an administrator to use a GlobalTenantResource"
             yield f"left out {_format_names(left)}: a TenantResource never serves reserved namespaces; {remedy}"
@@ -188,7 +190,7 @@ class _Scope:
         if system := [name for name in left if name not in self._reserved]:
             listing = group.namespace_names is not None and group.namespace_names.include
             others = "" if listing else ', beside "*" for the other namespaces'  # or their targets would be pruned
-            which = "is reserved" if any(map(world.preset_reserves, system)) else f"starts with {SYSTEM_PREFIX}"
+            which = "is reserved" if any(map(tenancy.preset_reserves, system)) else f"starts with {SYSTEM_PREFIX}"
             yield (
                 f"left out {_format_names(system)}: to serve a namespace that {which}, "
                 f"list its exact name in namespaceNames.include{others}"
@@ -222,10 +224,10 @@ def _merge_hints(by_group: Iterable[Iterable[str]]) -> tuple[str, ...]:
 
 
 class Finding(NamedTuple):
-    """The result of one source or template for one unit. `gap` explains an empty result, and is empty otherwise."""
+    """The result of one source or template for one unit. `place` is its field path in the spec."""
 
     place: str
-    gap: str = ""
+    gap: str = ""  # explains an empty result; "" if there is a result
     always: bool = False  # report the gap even if the same source has a result for another unit
     missing: bool = False  # the source names one object, and that does not exist
     item: str = ""  # the item of `forEach` whose next plan replaces the finding

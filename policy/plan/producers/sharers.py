@@ -55,8 +55,8 @@ def _located(failures: Failures, producer: Producer) -> set[Producer]:
         return {producer}
     names = failures.items.units_of(producer.item) if producer.item else ()
     scope = failures.intent.scope.kind
-    return {Producer(unit_in(scope, name, failures.world.owner.get(name, "")), producer.item) for name in names}
+    return {Producer(unit_in(scope, name, failures.tenancy.owner.get(name, "")), producer.item) for name in names}
 
 
 def _units(failures: Failures, producer: Producer, record: Record) -> Collection[str]:
-    return present_units(producer.unit, record, failures.intent, failures.world) or ()
+    return present_units(producer.unit, record, failures.intent, failures.tenancy) or ()
