@@ -38,7 +38,10 @@ def batch_size(intent: Intent, records: RecordIndex, layout: Layout) -> int:
 
 
 def forecast_size(intent: Intent, records: RecordIndex, layout: Layout) -> int:
-    """`batch_size` for plans that write nothing, and so never widen. Items with central targets must see their rivals."""
+    """`batch_size` for the plans that write nothing.
+
+    They cannot start again with all units. If items of different units may render the same target, all units are one batch.
+    """
     may_have_rivals = bool(records.elsewhere) and any(group.for_each for group in intent.groups)
     return sys.maxsize if may_have_rivals else batch_size(intent, records, layout)
 
@@ -53,8 +56,8 @@ def next_batch(waiting: Iterable[str], size: int) -> frozenset[str]:
     units = list(islice(waiting, most + 1))
     if len(units) <= most:
         return frozenset(units)
-    places = [int(shard_order(unit), 2) for unit in units[fewest - 1 :]]
-    gaps = [(before ^ after).bit_length() for before, after in pairwise(places)]  # shards differ in the highest bits
+    positions = [int(shard_order(unit), 2) for unit in units[fewest - 1 :]]
+    gaps = [(before ^ after).bit_length() for before, after in pairwise(positions)]  # shards differ in the highest bits
     return frozenset(units[: fewest + gaps.index(max(gaps))])
 
 
@@ -131,6 +134,7 @@ STEP_BYTES = 4 << 20
 
 def lists_own_namespace(intent: Intent) -> bool:
     """Whether a context or a `forEach` may list the namespace of each unit."""
+    # A namespace with "{" is a template, and may render to the namespace of the unit.
     lists = (query for group in intent.groups for query in (*group.context, group.for_each) if query and not query.name)
     return any(not query.namespace or ("{" in query.namespace and intent.rollout is None) for query in lists)
 

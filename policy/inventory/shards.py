@@ -32,7 +32,7 @@ from policy.inventory.values import (
 )
 
 INFLATED = 32 * 1_024 * 1_024  # the maximum size of a decompressed shard
-FORMAT = 1
+FORMAT = 1  # the version of the stored JSON
 LEVEL = 3  # the deflate level: as fast as 1, while 6 is much slower and saves only 5 %
 
 

@@ -23,6 +23,7 @@ _HASHED = re.compile(r"(.+)-(?=[a-z]*\d)[a-z0-9]{8,}")
 """A name with a hash of the content, as kustomize generates it."""
 
 _Place = tuple[str, ...]
+"""What a target has in common with its replacement: the API group, the kind, the namespace, the unit and perhaps the item."""
 
 
 def numbered(plan: Plan, records: RecordIndex, follows: Callable[[Record], bool] = lambda _record: False) -> Plan:
@@ -130,11 +131,11 @@ def _replacements(withdrawn: Sequence[tuple[Record, PendingChange]], wanted: Map
         free = _free_targets(wanted, taken.union(key._replace(name=name) for key, name in names.items()), place_of)
         for record, change in (pair for pair in ordered if pair[0].key not in names):
             earlier = record.key._replace(name=change.replacement)
-            hashed = _HASHED.fullmatch(record.key.name)
+            hashed_name = _HASHED.fullmatch(record.key.name)
             if earlier in wanted or earlier in names:
                 names[record.key] = names.get(earlier, earlier.name)
             elif record.reason != Reason.CONDITION_NOT_MET:
-                pools = [free.get((*place_of(record), prefix), []) for prefix in (("", hashed[1]) if hashed else ("",))]
+                pools = [free.get((*place_of(record), prefix), []) for prefix in (("", hashed_name[1]) if hashed_name else ("",))]
                 if name := _take_name(record, pools):
                     names[record.key] = name
     return names
@@ -149,7 +150,10 @@ def _place_of_item(target: Desired | Record) -> _Place:
 
 
 def _take_name(record: Record, pools: list[list[Desired | Record]]) -> str:
-    """A replaced Immediate target waits for its wave, which a new target of another group with waves must not cause."""
+    """Remove a replacement for a record from the pools, and return its name, or "".
+
+    A replaced Immediate target waits for the wave of its replacement, so one of another group with waves does not count.
+    """
     for pool in pools:
         for position in reversed(range(len(pool))):
             new = pool[position]
@@ -171,9 +175,9 @@ def _free_targets(
         place = place_of(decision.source)
         if before is None or _counts_as_new(before):
             free.setdefault((*place, ""), []).append(decision.source)
-        elif before.ok and (hashed := _HASHED.fullmatch(key.name)):
+        elif before.ok and (hashed_name := _HASHED.fullmatch(key.name)):
             # A copied source is created before the old one is deleted.
-            free.setdefault((*place, hashed[1]), []).append(decision.source)
+            free.setdefault((*place, hashed_name[1]), []).append(decision.source)
     return free
 
 
@@ -182,7 +186,7 @@ def _counts_as_new(record: Record) -> bool:
     return not record.uid if record.change is None else withdrawal(record) is not None
 
 
-def stamped(decision: Decision, record: Record | None, plan: Plan) -> Record | None:
+def with_pending_change(decision: Decision, record: Record | None, plan: Plan) -> Record | None:
     """The record after an apply or a skip, with its change if that is unfinished. A change to Orphan needs no apply."""
     desired = decision.item.desired
     before = decision.item.record

@@ -17,7 +17,7 @@ from policy.upgrade.parents import applied_spec
 Tolerated = frozenset[Key | str]
 """Failed targets, and units that cannot be rendered, for which the dependent parents did not wait."""
 
-_NO_TENANT = frozenset({SHARED, ""})
+_CENTRAL_UNITS = frozenset({SHARED, ""})
 """The unit of shared targets, and that of scope None."""
 
 
@@ -41,14 +41,16 @@ def satisfies_dependents(parent: Parent) -> bool:
 def satisfies_applied_dependents(parent: Parent) -> bool:
     """Like `satisfies_dependents`, for a dependent whose spec is already applied. The spec of `parent` need not have worked."""
     is_current = not parent.deleting and parent.status.get("observedGeneration") == parent.generation
-    is_confined = any(condition.get("type") == Reason.ITEMS_NOT_READY for condition in parent.status.get("conditions") or ())
-    return (is_current and is_confined) or satisfies_dependents(parent)
+    fails_only_in_part = any(
+        condition.get("type") == Reason.ITEMS_NOT_READY for condition in parent.status.get("conditions") or ()
+    )
+    return (is_current and fails_only_in_part) or satisfies_dependents(parent)
 
 
 def is_satisfying(status: Mapping[str, Any]) -> bool:
     """Whether a status lets the dependent parents continue, for the generation that it describes."""
-    true = {condition.get("type") for condition in status.get("conditions") or () if condition.get("status") == "True"}
-    return not true.isdisjoint(("Ready", Reason.ITEMS_NOT_READY))
+    true_types = {condition.get("type") for condition in status.get("conditions") or () if condition.get("status") == "True"}
+    return not true_types.isdisjoint(("Ready", Reason.ITEMS_NOT_READY))
 
 
 def tolerated_failures(status: Mapping[str, Any], records: RecordIndex, earlier: Tolerated = frozenset()) -> Tolerated:
@@ -62,10 +64,12 @@ def tolerated_failures(status: Mapping[str, Any], records: RecordIndex, earlier:
 def works_elsewhere(records: RecordIndex, unrendered: Set[str]) -> bool:
     """Whether a parent works in one unit, and fails only in others. `unrendered` has the units and parts with a problem."""
     failed = records.failed.values()
-    if any(not _is_of_items(record) and (record.cluster_scoped or record.unit in _NO_TENANT) for record in failed):
+    if any(not _is_of_items(record) and (record.cluster_scoped or record.unit in _CENTRAL_UNITS) for record in failed):
         return False
     failing = {record.unit for record in failed}.union(split_part(part)[0] for part in unrendered)
-    return _NO_TENANT.isdisjoint(unrendered) and any(unit not in failing and unit not in _NO_TENANT for unit in records.units)
+    return _CENTRAL_UNITS.isdisjoint(unrendered) and any(
+        unit not in failing and unit not in _CENTRAL_UNITS for unit in records.units
+    )
 
 
 def has_only_earlier_failures(records: RecordIndex, unrendered: Set[str], tolerated: Tolerated) -> bool:
@@ -103,8 +107,8 @@ def check_dependencies(
 ) -> None:
     """Raise Invalid for a cycle through this parent, or Blocked for the first dependency that is missing or not Ready.
 
-    `graph` maps each existing parent of the same kind and namespace to its dependencies. `ready` maps it to whether it is Ready
-    at its current generation.
+    `graph` maps each existing parent of the same kind and namespace to its dependencies. `ready` maps it to whether it lets
+    this parent continue: see `satisfies_dependents`.
     """
     cycle = _cycle(name, graph)
     if cycle:

@@ -50,7 +50,7 @@ class Place:
     policy: Policy
     source: str  # "spec.resources[0].targets[1]"
     until: str = ""  # the end of temporary access
-    trusted: bool = False  # a namespaced parent may have cluster-scoped targets: it is a reviewed permit or a Template instance
+    is_permit_or_instance: bool = False  # such a parent may have cluster-scoped targets, even if it is namespaced
     elsewhere: bool = False  # a document may name a namespace other than the unit's
     write_options: WriteOptions = PLAIN
     immutable: bool = False  # the document is part of a permit's snapshot, and never changes
@@ -140,18 +140,20 @@ def place(
     if where.policy.restart and not has_values(ref.key):
         why = "policy.restart applies only to Secrets and ConfigMaps"
         raise Invalid(Reason.INVALID, advised(f"{what}: {why}", "move this target to a group without it"))
-    _check_plain(manifest, what)
+    _check_string_data(manifest, what)
     _check_merged(manifest, where.policy, what)
 
     clean = without_placeholders(ref, normalise(manifest, () if where.write_options.retain else nullable))
-    if filled := required_placeholders(ref, clean):
-        where = replace(where, write_options=replace(where.write_options, ignore=(*where.write_options.ignore, *filled)))
+    if placeholders := required_placeholders(ref, clean):
+        where = replace(where, write_options=replace(where.write_options, ignore=(*where.write_options.ignore, *placeholders)))
     clean["metadata"].pop("namespace", None)
     if namespace:
         clean["metadata"]["namespace"] = namespace
 
-    gone = tuple(nulls(manifest)) if where.write_options.retain else ()
-    digest = payload_digest(_digest_input(clean, where), where.policy.protect, where.account, *_extra_digest_inputs(where, gone))
+    null_paths = tuple(nulls(manifest)) if where.write_options.retain else ()
+    digest = payload_digest(
+        _digest_input(clean, where), where.policy.protect, where.account, *_extra_digest_inputs(where, null_paths)
+    )
     return Desired(
         ref=Ref(intern(ref.group), intern(ref.version), intern(ref.kind), namespace, intern(ref.name)),  # records share them
         resource=served.plural,
@@ -165,7 +167,7 @@ def place(
         groups=(where.group,),
         until=where.until,
         write_options=where.write_options,
-        nulls=gone,
+        nulls=null_paths,
         own_unit=own_unit,
         states_orphan=where.library and where.policy.deletion == Deletion.ORPHAN,
         states_local=where.local_permit,
@@ -175,14 +177,15 @@ def place(
         item_digest=where.item_digest and recorded_digest(where.item_digest, ref.key, digest, in_waves=where.in_waves),
         templated=where.instance and (ref.group, ref.kind) == CRD and not where.write_options.crd_file,
         selected=where.selected,
-        states_keep=_is_guarded(where) and is_stateless(ref.key),  # `release --delete` keeps the other kinds in any case
+        states_keep=_needs_keep_annotation(where)
+        and is_stateless(ref.key),  # `release --delete` keeps the other kinds in any case
     )
 
 
-def _is_guarded(where: Place) -> bool:
+def _needs_keep_annotation(where: Place) -> bool:
     """Whether the group restricts deletions, and no other annotation shows that."""
     if where.policy.deletion is Deletion.ORPHAN:
-        return not where.library and not where.trusted
+        return not where.library and not where.is_permit_or_instance
     return where.policy.confirm_deletion
 
 
@@ -191,12 +194,14 @@ def _digest_input(manifest: Manifest, where: Place) -> Manifest:
     return manifest | {"data": None} if where.immutable and is_secret(manifest) else manifest
 
 
-def _extra_digest_inputs(where: Place, gone: tuple[tuple[str, ...], ...]) -> list[object]:
+def _extra_digest_inputs(where: Place, null_paths: tuple[tuple[str, ...], ...]) -> list[object]:
     """The inputs of the payload digest besides the manifest. The list is empty for most targets."""
     write_options = where.write_options
-    if not (gone or where.until or where.policy.merge_lists or write_options.owner or write_options.ignore or write_options.salt):
+    if not (
+        null_paths or where.until or where.policy.merge_lists or write_options.owner or write_options.ignore or write_options.salt
+    ):
         return []
-    inputs = {"nulls": gone, "owner": write_options.owner, "ignore": write_options.ignore, "salt": write_options.salt}
+    inputs = {"nulls": null_paths, "owner": write_options.owner, "ignore": write_options.ignore, "salt": write_options.salt}
     inputs["mergeLists"] = where.policy.merge_lists
     used = {name: value for name, value in inputs.items() if value}
     return [*([where.until] if where.until else []), *([used] if used else [])]
@@ -209,7 +214,7 @@ def _check_merged(manifest: Manifest, policy: Policy, what: str) -> None:
             raise Invalid(Reason.INVALID, advised(f"{what}: {path} is not a list", "remove it from policy.mergeLists"))
 
 
-def _check_plain(manifest: Manifest, what: str) -> None:
+def _check_string_data(manifest: Manifest, what: str) -> None:
     """Reject `stringData` values that are not strings, such as `[a]` or `True`, as the API server does."""
     if (manifest["apiVersion"], manifest["kind"]) != ("v1", "Secret"):
         return
@@ -219,7 +224,7 @@ def _check_plain(manifest: Manifest, what: str) -> None:
 
 def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
     if not served.namespaced:
-        if where.namespaced_parent and not where.trusted:
+        if where.namespaced_parent and not where.is_permit_or_instance:
             message = advised(
                 f"{what}: cluster-scoped kind {ref.api_version}/{ref.kind} is not allowed in a TenantResource",
                 "ask an administrator to use a GlobalTenantResource",
@@ -231,13 +236,13 @@ def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
             return ref.namespace
         if ref.namespace and ref.namespace != where.unit.namespace:
             remedy = _SELECT_NAMESPACES if where.namespaced_parent else _USE_FOR_EACH
-            remedy = "remove it from the Template" if where.trusted else remedy
+            remedy = "remove it from the Template" if where.is_permit_or_instance else remedy
             cause = f"metadata.namespace is {ref.namespace}, but the target is rendered for namespace {where.unit.namespace}"
             message = advised(f"{what}: {cause}", remedy)
             raise Invalid(Reason.FOREIGN_NAMESPACE, message)
         return where.unit.namespace
-    if not ref.namespace and where.item and (beside := item_key(where.item).namespace):
-        return beside
+    if not ref.namespace and where.item and (item_namespace := item_key(where.item).namespace):
+        return item_namespace
     if not ref.namespace:
         why = "the owner is cluster-scoped" if where.library else f"scope {where.scope} has no default namespace"
         raise Invalid(Reason.INVALID, advised(f"{what}: metadata.namespace is missing", f"set it, because {why}"))
@@ -246,5 +251,5 @@ def _namespace(ref: Ref, served: KindInfo, where: Place, what: str) -> str:
 
 def _recorded_scope(ref: Ref, where: Place) -> str:
     """`Record.scope`. Only a GlobalTenantResource has a scope that can be edited."""
-    is_fixed = where.namespaced_parent or where.trusted or where.library
+    is_fixed = where.namespaced_parent or where.is_permit_or_instance or where.library
     return where.scope.value if not is_fixed and is_access(ref.key, generated=False) else ""

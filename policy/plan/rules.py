@@ -45,7 +45,7 @@ def update(item: Item, owner: Owner) -> Decision:
 
 
 def update_or_evict(item: Item, owner: Owner) -> Decision:
-    """Update the object. An edit of a locked target also removes the local parents that share it."""
+    """Update the object. After an edit of a target that is protected as a whole, also remove the local parents that share it."""
     return take_over(item, owner) if evicts(item, _desired(item)) else update(item, owner)
 
 
@@ -88,7 +88,7 @@ def refuse_local(item: Item, owner: Owner) -> Decision:
 
 
 def refuse_edited(item: Item, _owner: Owner) -> Decision:
-    """Report the edit instead of protecting it."""
+    """Report that the object was edited while it was left behind. Taking it back would protect that edit."""
     return _conflict(item, edited(item.key, accepting_annotations(item.key, _live(item))))
 
 

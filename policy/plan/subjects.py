@@ -50,7 +50,7 @@ class Subjects:
 
     people: frozenset[Person] = frozenset()
     has_workloads: bool = False
-    taken: bool = False  # a client that is no parent owns the list, and the parent may not overwrite it
+    owned_by_client: bool = False  # a client that is no parent owns the list, and the parent may not overwrite it
     role: str = ""
 
     @property
@@ -69,7 +69,7 @@ def subjects_of(found: Manifest, decision: Decision, owner: Owner) -> Subjects:
     """The subjects of a live binding, without those that other clients have added to a merged, adopted or shared one."""
     item = decision.item
     subjects = found.get("subjects") or ()
-    taken = False
+    owned_by_client = False
     if (
         item.record is None
         or not item.record.created
@@ -80,11 +80,14 @@ def subjects_of(found: Manifest, decision: Decision, owner: Owner) -> Subjects:
     elif item.managed_by and not item.record.payload:  # the parent has applied only its labels
         subjects = ()
     elif item.desired is not None and not (decision.forces and item.condition is True):
-        taken = _is_edited(found)
+        owned_by_client = _is_edited(found)
 
     people = list(map(_person, subjects))
     return Subjects(
-        frozenset(filter(None, people)), has_workloads=None in people, taken=taken, role=text_at(found, "roleRef", "name")
+        frozenset(filter(None, people)),
+        has_workloads=None in people,
+        owned_by_client=owned_by_client,
+        role=text_at(found, "roleRef", "name"),
     )
 
 

@@ -101,23 +101,23 @@ class AccessRule:
         if record is None:
             return Verdict()
 
-        is_unmet = decision.item.condition is False
-        left_to_users = is_unmet and subjects.taken and not decision.forces
-        if record.people and (is_unmet or subjects.taken):
+        condition_is_false = decision.item.condition is False
+        left_to_users = condition_is_false and subjects.owned_by_client and not decision.forces
+        if record.people and (condition_is_false or subjects.owned_by_client):
             withdrawn = granted(record, withdrawn)
         elif left_to_users:
             return Verdict()
         changes_role = _changes_role(decision, subjects)
         if changes_role and cause == Reason.TERMINATING:  # a finalizer delays the replacement
-            return Verdict(granted(record, subjects.people) if subjects.taken else subjects.people)
+            return Verdict(granted(record, subjects.people) if subjects.owned_by_client else subjects.people)
         if changes_role and cause in _WAITS:
             withdrawn = subjects.people
-        elif changes_role and not (is_unmet or subjects.taken):
+        elif changes_role and not (condition_is_false or subjects.owned_by_client):
             staying = subjects.people - withdrawn
             return Verdict(withdrawn, Revocation(staying, cause, _OLD_ROLE) if staying else None)
-        return self._divide(unfinished, record, withdrawn, taken=subjects.taken) if withdrawn else Verdict()
+        return self._divide(unfinished, record, withdrawn, owned_by_client=subjects.owned_by_client) if withdrawn else Verdict()
 
-    def _divide(self, unfinished: Unfinished, record: Record, withdrawn: frozenset[Person], *, taken: bool) -> Verdict:
+    def _divide(self, unfinished: Unfinished, record: Record, withdrawn: frozenset[Person], *, owned_by_client: bool) -> Verdict:
         decision, cause = unfinished
         if decision.item.condition is False and not record.people:
             return Verdict(waiting=Revocation(withdrawn, Reason.CONDITION_NOT_MET, _UNMET))
@@ -127,7 +127,7 @@ class AccessRule:
             cause = Reason.UNRESOLVED
         if cause in _WAITS:
             return Verdict(waiting=Revocation(withdrawn, cause, _WAITS[cause]))
-        if taken and not record.people:
+        if owned_by_client and not record.people:
             return Verdict(waiting=Revocation(withdrawn, Reason.FIELD_TAKEN, _TAKEN))
         if cause == Reason.HANDOVER_PENDING and self._is_new_transfer(record):
             return Verdict(waiting=Revocation(withdrawn, cause, f"another parent has {SHORT_WAIT:.0f} s to take it over"))

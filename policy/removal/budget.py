@@ -25,6 +25,7 @@ from policy.ssa.payload import digest_of
 WINDOW = 3600.0  # seconds
 SHARE = 0.5
 FLOOR = 10
+"""Within `WINDOW`, a parent may prune this share of its targets, or this number if that is larger."""
 
 
 @value_class
@@ -32,7 +33,7 @@ class Pruned:
     """How many targets were pruned, and when (seconds since the epoch)."""
 
     at: float
-    count: int  # without those that teams have withdrawn
+    count: int  # without those that a change in their own namespace has withdrawn
     data: int = 0  # all deletions of data
 
 
@@ -69,12 +70,12 @@ def limit(
     A confirmation is stored in its records. It therefore lasts until its last removal is done, even if that takes several
     reconciles, and if the user confirms further removals meanwhile. Removing the annotation withdraws it.
     """
-    valid = confirmed != expired and bool(confirmed)
+    has_confirmation = confirmed != expired and bool(confirmed)
     recorded = {decision.key: decision.item.record for decision in plan.removals if decision.item.record is not None}
-    earlier = {key for key, record in recorded.items() if valid and _is_covered(record, confirmed)}
+    confirmed_keys = {key for key, record in recorded.items() if has_confirmation and _is_confirmed_by(record, confirmed)}
     harmless = {key for key, record in recorded.items() if is_harmless(record) and not is_blocked(record)}
-    removals = [decision for decision in plan.removals if decision.key not in earlier and decision.key not in harmless]
-    plan = plan.having(_confirmed(decision) if decision.key in earlier else decision for decision in plan.decisions)
+    removals = [decision for decision in plan.removals if decision.key not in confirmed_keys and decision.key not in harmless]
+    plan = plan.having(_confirmed(decision) if decision.key in confirmed_keys else decision for decision in plan.decisions)
 
     existing = {tally: count for tally, count in indexed(records).counts.items() if tally.exists}
     total = sum(existing.values())
@@ -86,10 +87,10 @@ def limit(
         check = partial(budget, confirmed=confirmed, now=now, expired=expired, command=command)
         return check(planned, total=total - done.count, data=data - done.data, recent=(*recent, done))
 
-    allowed = [decision for decision in plan.removals if decision.key in earlier]
+    allowed = [decision for decision in plan.removals if decision.key in confirmed_keys]
     of_teams = [decision for decision in removals if is_withdrawn_by_team(decision.item.record)]
     others = [decision for decision in removals if not is_withdrawn_by_team(decision.item.record)]
-    if of_teams and not judge(others, allowed).digest:  # what teams have withdrawn blocks no other removal
+    if of_teams and not judge(others, allowed).digest:  # the removals that teams have caused must not block the others
         allowed += others
         removals = of_teams
     verdict = judge(removals, allowed)
@@ -98,7 +99,7 @@ def limit(
     return _with_verdict(plan, removals, recorded, verdict)
 
 
-def _is_covered(record: Record, confirmed: str) -> bool:
+def _is_confirmed_by(record: Record, confirmed: str) -> bool:
     return record.seen == RemovalDigest(confirmed) or is_confirmed(record, Reason.PRUNE_BLOCKED)
 
 
@@ -166,11 +167,11 @@ def budget(
     return BudgetVerdict(False, digest, advised(why, remedy))
 
 
-def _excess(planned: int, total: int, gone: int, what: str) -> str:
+def _excess(planned: int, total: int, removed: int, what: str) -> str:
     """The description of an exceeded budget, or ""."""
-    if not planned or gone + planned <= max(FLOOR, SHARE * (total + gone)):
+    if not planned or removed + planned <= max(FLOOR, SHARE * (total + removed)):
         return ""
-    return f"{planned} of {total} {what} ({gone} were within the last hour), more than the budget of {FLOOR} and {SHARE:.0%}"
+    return f"{planned} of {total} {what} ({removed} were within the last hour), more than the budget of {FLOOR} and {SHARE:.0%}"
 
 
 def deletes_data(decision: Decision) -> bool:

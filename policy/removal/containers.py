@@ -57,7 +57,7 @@ def _exists(record: Record) -> bool:
     return bool(record.uid or record.pending) and not record.gone and record.reason not in _DELETED
 
 
-def own_stay(record: Record, decision: Decision | None, leaving: Container[Key]) -> Stay | None:
+def why_own_stays(record: Record, decision: Decision | None, leaving: Container[Key]) -> Stay | None:
     """Why a target of the container's own parent stays. `decision` is executed before the deletion of the container."""
     if not _exists(record) or (decision is not None and decision.reason in _DELETED):
         return None
@@ -72,7 +72,7 @@ def own_stay(record: Record, decision: Decision | None, leaving: Container[Key])
     return Stay.WAITING if record.key in leaving else Stay.RENDERED
 
 
-def other_stay(record: Record, other: Parent, container: Key, *, is_guarded: bool) -> Stay | None:
+def why_other_stays(record: Record, other: Parent, container: Key, *, is_guarded: bool) -> Stay | None:
     """Why a target of another parent stays. It `is_guarded` if that parent could not delete it without a user."""
     if not _exists(record):
         return None
@@ -92,7 +92,7 @@ def is_installed_for(other: Parent, record: Record | None) -> bool:
     return record is not None and other.template is not None and record.reason == Reason.CONDITION_NOT_MET
 
 
-def unrecorded_stay(key: Key, found: Manifest, container: Key, known: Container[str]) -> Stay | None:
+def why_unrecorded_stays(key: Key, found: Manifest, container: Key, known: Container[str]) -> Stay | None:
     """Why a live object stays, apart from the `known` parents, whose records have been checked."""
     live = observe(found)
     labels = labels_of(found)

@@ -11,7 +11,7 @@ from policy.kube.contents import has_data
 from policy.plan.decision import Decision, Verb
 from policy.plan.messages.failures import some
 from policy.plan.order import Plan
-from policy.removal.containers import own_stay
+from policy.removal.containers import why_own_stays
 from policy.removal.evidence import Evidence, References
 from policy.removal.orphans import wait_or_orphan
 
@@ -23,7 +23,7 @@ def must_stay(record: Record, decision: Decision | None) -> bool:
     """Whether a target outlasts its `decision`, and could not just be created again."""
     is_guarded = has_data(record) or record.policy.deletion is Deletion.ORPHAN or record.policy.confirm_deletion
     is_orphaned = decision is not None and decision.verb == Verb.ORPHAN
-    return (is_guarded or is_orphaned) and own_stay(record, decision, ()) is not None
+    return (is_guarded or is_orphaned) and why_own_stays(record, decision, ()) is not None
 
 
 def owners_of(found: Manifest, records: Mapping[Key, Record]) -> set[Key]:

@@ -25,7 +25,7 @@ class Claim:
 
     parent: str  # its UID
     title: str
-    tenant: bool  # it is namespaced
+    tenant: bool  # the parent is namespaced, so a tenant can write it
     rendered: bool = True  # False if its templates could not be rendered
     named: bool = True  # it renders the target, or its spec names the target
     permitted: bool | None = True  # False if it is a tenant's parent that could not create the object; None if that is unknown

@@ -22,8 +22,8 @@ def ignore_unpermitted(removal: Decision, record: Record, evidence: Evidence) ->
     """A tenant's parent that could not create an object does not keep it by sharing it."""
     if removal.verb != Verb.RELEASE or removal.reason != Reason.HELD_BY_ANOTHER:
         return removal
-    unable = {claim.parent for claim in evidence.claims[record.key] if not claim.permitted}
-    if unable.issuperset(hold.parent for hold in removal.item.managed_by):
+    unpermitted = {claim.parent for claim in evidence.claims[record.key] if not claim.permitted}
+    if unpermitted.issuperset(hold.parent for hold in removal.item.managed_by):
         ignored = tuple(replace(peer, exists=False) for peer in removal.item.peers)
         return decide(replace(removal.item, peers=ignored), evidence.owner)
     return removal
@@ -61,12 +61,12 @@ def _leave_to_user(removal: Decision, record: Record, evidence: Evidence, claim:
 def _keep_for_transfer(
     removal: Decision, record: Record, evidence: Evidence, change: PendingChange, awaited: list[Claim]
 ) -> Decision:
-    first = max(awaited, key=lambda claim: _max_delay(claim, record, evidence))
-    seconds = _max_delay(first, record, evidence)
-    if first.permitted is None and seconds == inf:
+    longest = max(awaited, key=lambda claim: _max_delay(claim, record, evidence))
+    seconds = _max_delay(longest, record, evidence)
+    if longest.permitted is None and seconds == inf:
         change = change._replace(transfer_since="")  # the other parent's time begins after the outage
     change = change._replace(next_parents=tuple(claim.parent for claim in awaited if claim.permitted))
-    message = _handover_message(first, seconds)
+    message = _handover_message(longest, seconds)
     if seconds < inf and removal.verb == Verb.REMOVE and has_data(record) and not evidence.blocks_namespace:
         message += "; after that time, it is deleted with its data"
     elif seconds == inf and has_data(record) and removal.created:

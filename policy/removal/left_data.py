@@ -6,7 +6,7 @@ from apis.copyhold import globaltenantresource, tenantresource
 from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref
 from apis.values import value_class
-from policy.removal.containers import is_container, unrecorded_stay
+from policy.removal.containers import is_container, why_unrecorded_stays
 from policy.ssa.origin import left_origin
 from policy.ssa.ownership import observe
 from policy.ssa.payload import digest_of
@@ -55,6 +55,6 @@ def kept_containers(objects: Sequence[LeftObject], contents: Iterable[tuple[Key,
     for container, found in contents:
         key = Ref.of(found).key
         is_guarded = any(hold.keeps for hold in observe(found).holdings)
-        if key not in confirmed and (is_guarded or unrecorded_stay(key, found, container, ())):
+        if key not in confirmed and (is_guarded or why_unrecorded_stays(key, found, container, ())):
             kept.setdefault(container, []).append(key)
     return kept

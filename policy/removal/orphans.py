@@ -8,7 +8,7 @@ from policy.kube.contents import grants_access, has_data
 from policy.plan.changes import with_record
 from policy.plan.decision import Decision, Verb
 from policy.plan.deletion import orphans_all
-from policy.plan.ownership.precedence import unless_outlasting
+from policy.plan.ownership.precedence import release_if_locked
 from policy.removal.confirmations import confirm_command
 from policy.removal.evidence import Evidence
 
@@ -28,7 +28,7 @@ def await_match(removal: Decision, record: Record, evidence: Evidence) -> Decisi
 
 def yield_to_platform(removal: Decision, _record: Record, _evidence: Evidence) -> Decision:
     """A local parent orphans no field in an object that the platform protects."""
-    return unless_outlasting(removal)
+    return release_if_locked(removal)
 
 
 def label(removal: Decision, record: Record, evidence: Evidence) -> Decision:

@@ -18,7 +18,7 @@ from manager.reconcile.planning.planner import Proposal
 from manager.reconcile.pruning.evidence import gather, pass_gates
 from manager.reconcile.pruning.orphans import match_orphans
 from policy.kube.contents import is_binding
-from policy.plan.changes import stamped
+from policy.plan.changes import with_pending_change
 from policy.plan.decide import PRUNES, Decision, Verb
 from policy.plan.order import Plan
 from policy.plan.producers.departure import departures
@@ -121,7 +121,11 @@ def _after(targets: Sequence[PlannedTarget], plan: Plan) -> RecordIndex:
         problem = target.preview.problem or (Conflict("", target.preview.taken) if target.verb != decision.verb else None)
         unhealthy = record is not None and record.reason in (Reason.PROGRESSING, Reason.UNHEALTHY) and decision.source.policy.wait
         if not (unhealthy and decision.reason == Reason.UNCHANGED):
-            record = stamped(decision, settle(decision, plan.owner, problem), plan) if problem or not decision.writes else None
+            record = (
+                with_pending_change(decision, settle(decision, plan.owner, problem), plan)
+                if problem or not decision.writes
+                else None
+            )
         if record is not None:
             records[decision.key] = record
     return records

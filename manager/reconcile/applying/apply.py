@@ -31,7 +31,7 @@ from manager.reconcile.planning.plan_context import PlanRequest
 from manager.reconcile.planning.planner import Proposal, plan_units
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
-from policy.plan.changes import is_harmless, is_withdrawn_by_team, stamped
+from policy.plan.changes import is_harmless, is_withdrawn_by_team, with_pending_change
 from policy.plan.decide import PRUNES, Decision, Verb
 from policy.plan.order import Plan
 from policy.plan.records import pending_record
@@ -208,7 +208,7 @@ async def _execute(
         async for outcome in execute(_options(ctx, state, hooks), plan):
             decision = outcome.decision
             key = decision.key
-            if (record := stamped(decision, outcome.record, plan)) is not outcome.record:
+            if (record := with_pending_change(decision, outcome.record, plan)) is not outcome.record:
                 outcome = replace(outcome, record=record)
             # Keep a record that an urgent batch has changed, unless this write came after it.
             if outcome.wrote or state.records.get(key) is before[key]:

@@ -18,7 +18,7 @@ from manager.reconcile.pruning.dependents import staying_dependents
 from manager.reconcile.state import ParentState
 from policy.plan.decision import Decision, Owner
 from policy.plan.writing.recreation import check_empty
-from policy.removal.containers import is_container, own_stay
+from policy.removal.containers import is_container, why_own_stays
 
 
 def guard_batch(ctx: ReconcileContext, state: ParentState) -> RecreateGuard:
@@ -48,7 +48,7 @@ async def check_contents(
     check_empty(map(str, await staying_dependents(plan_ctx.reader, owner, records, key)))
     if not is_container(key):
         return
-    check_empty(str(record.key) for _, record in recorded_in(records, {key}) if own_stay(record, None, ()))
+    check_empty(str(record.key) for _, record in recorded_in(records, {key}) if why_own_stays(record, None, ()))
 
     others = OtherContents(plan_ctx, parent, actor_for(owner), now)
     check_empty(content.name for content in await others.recorded({key}))

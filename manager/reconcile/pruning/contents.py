@@ -24,8 +24,8 @@ from policy.removal.containers import (
     containers_of,
     is_installed_for,
     is_searched,
-    other_stay,
-    unrecorded_stay,
+    why_other_stays,
+    why_unrecorded_stays,
 )
 from policy.ssa.ownership import observe
 from policy.tenancy import labels_of
@@ -101,7 +101,7 @@ class OtherContents:
 
         async for container, item in paced(found):
             key = Ref.of(item).key
-            if stay := unrecorded_stay(key, item, container, {self._parent.uid, *self._recorded.get(key, ())}):
+            if stay := why_unrecorded_stays(key, item, container, {self._parent.uid, *self._recorded.get(key, ())}):
                 contents.append(Content(container, stay, str(key)))
         return contents
 
@@ -123,6 +123,6 @@ class OtherContents:
             for container, record in inside:
                 self._recorded.setdefault(record.key, set()).add(other.uid)
                 is_guarded = record.key in unmatched or bool(settings.why_needs_confirmation(record, self._now))
-                if stay := other_stay(orphans.get(record.key, record), other, container, is_guarded=is_guarded):
+                if stay := why_other_stays(orphans.get(record.key, record), other, container, is_guarded=is_guarded):
                     contents.append(Content(container, stay, f"{record.key} of {other}"))
         return contents

@@ -23,7 +23,7 @@ from policy.kube.contents import is_binding
 from policy.plan.decide import Owner, Verb
 from policy.plan.order import Plan
 from policy.removal.confirm_settings import ConfirmSettings
-from policy.removal.containers import NAMESPACE, Content, Stay, containers_of, creators, is_searched, own_stay
+from policy.removal.containers import NAMESPACE, Content, Stay, containers_of, creators, is_searched, why_own_stays
 from policy.removal.data import deletes_container
 from policy.removal.evidence import Applies, Evidence, InventoryView
 from policy.removal.gates import GATES, Gate, Read, judge
@@ -100,7 +100,7 @@ async def _contents(others: OtherContents, read: Read, plan: Plan, inventory: In
 def _own_contents(containers: set[Key], plan: Plan, inventory: InventoryView) -> Iterable[Content]:
     decisions = {decision.key: decision for decision in plan.decisions}
     for container, record in recorded_in(inventory.records, containers):
-        if stay := own_stay(record, decisions.get(record.key), inventory.leaving):
+        if stay := why_own_stays(record, decisions.get(record.key), inventory.leaving):
             yield Content(container, stay, str(record.key))
 
 

@@ -138,7 +138,7 @@ async def _remove_from_binding(
     if found is None or record is None or found["metadata"]["uid"] != record.uid:
         return
 
-    if subjects_of(found, decision, owner).taken and granted(record, people) != people:
+    if subjects_of(found, decision, owner).owned_by_client and granted(record, people) != people:
         raise Stale(f"{key} changed after it was read")
 
     # The manifest must be applied again if the user reverts the change, even if the response to this write is lost.
@@ -167,7 +167,7 @@ async def _write_without(
     where = (resource_for(decision), key.namespace, key.name)
     actor = actor_for(owner)
     proof = proof_for(owner)
-    if subjects_of(found, decision, owner).taken:
+    if subjects_of(found, decision, owner).owned_by_client:
         operations = patch_without_people(found, people)
         written = await ctx.cluster.json_patch(*where, operations, manager=EDITOR, actor=actor, proof=proof)
     else:

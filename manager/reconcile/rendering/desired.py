@@ -198,7 +198,7 @@ def _with_places(
             group.policy,
             f"{ref.path}{'.' if group.instance is None else ' '}{document.source}",
             until=intent.gate.until if intent.gate else "",
-            trusted=bool(group.rendered) or group.instance is not None,
+            is_permit_or_instance=bool(group.rendered) or group.instance is not None,
             elsewhere=bool(item) or (group.instance is not None and group.instance.elsewhere),
             write_options=replace(document.write_options, secret=True) if reads_secrets else document.write_options,
             immutable=bool(group.rendered) and in_controller,

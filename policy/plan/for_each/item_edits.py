@@ -125,9 +125,9 @@ def with_item_edits(
     access = [each for each in plan.decisions if grants_access(each.key) and each.source.item_digest]
     changed = {each.key for each in plan.decisions if items.have_changed(each)}
     withdrawing = [each for each in access if each.key in changed and _may_withdraw(each, plan)]
-    hastened = {part for each in withdrawing if _hastens_its_items(each) for part in items.parts(each.source)}
-    behind = (each for each in access if each.key in changed or _is_new(each))
-    early = {each.key for each in behind if hastened and not hastened.isdisjoint(items.parts(each.source))}
+    early_parts = {part for each in withdrawing if _takes_other_targets_along(each) for part in items.parts(each.source)}
+    changed_or_new = (each for each in access if each.key in changed or _is_new(each))
+    early = {each.key for each in changed_or_new if early_parts and not early_parts.isdisjoint(items.parts(each.source))}
     early.update(each.key for each in withdrawing)
 
     def marked(decision: Decision) -> Decision:
@@ -141,8 +141,9 @@ def with_item_edits(
         has_changed = decision.key in changed
         is_immediate_secret = is_item_secret(target) and bool(target.item_digest) and is_immediate(target)
         if present is None:
-            ends_in_doubt = is_immediate_secret and decision.item.known and not ItemDigest.parse(target.item_digest).selection
-            return replace(decision, skips_wave=ends_in_doubt or (has_changed and not has_data(target)))
+            # The item is absent. Without a selection, a rollout may be the cause, but an Immediate Secret does not wait for one.
+            is_ending_secret = is_immediate_secret and decision.item.known and not ItemDigest.parse(target.item_digest).selection
+            return replace(decision, skips_wave=is_ending_secret or (has_changed and not has_data(target)))
         if has_changed and is_immediate_secret:
             return replace(decision, skips_wave=True)
         return with_record(decision, items.waiting(target, present))
@@ -158,7 +159,7 @@ class _Items:
         self._index = PartIndex(self._present)
         self._failed = failed
         self._selections = selections
-        self._unrendered = f"@{generation}"
+        self._dropped_in_generation = f"@{generation}"
         self.parts = self._index.possible
 
     def versions(self, record: Record) -> Iterator[ItemDigest]:
@@ -182,16 +183,19 @@ class _Items:
         """A removal that waits records that the present spec selects its item, so that a later plan can see a change of it."""
         before = ItemDigest.parse(record.item_digest)
         kept = before if before.form == present.form and not self._may_be_deselected(record) else present
-        return replace(record, item_digest=str(kept._replace(rendering=self._unrendered, selection=present.selection)))
+        return replace(record, item_digest=str(kept._replace(rendering=self._dropped_in_generation, selection=present.selection)))
 
     def _may_be_deselected(self, record: Record) -> bool:
         before = ItemDigest.parse(record.item_digest)
-        was_selected = before.rendering == self._unrendered or before.selection in self._selections
+        was_selected = before.rendering == self._dropped_in_generation or before.selection in self._selections
         return not was_selected and not self._index.has_all(record)
 
 
-def _hastens_its_items(decision: Decision) -> bool:
-    """A target of several namespaces takes their other targets along only if it is removed, because they may replace it."""
+def _takes_other_targets_along(decision: Decision) -> bool:
+    """Whether the other roles and bindings of its items skip their wave too.
+
+    For a target of several units, they do so only if it is removed, because they may replace it.
+    """
     return decision.source.unit != SHARED or decision.item.desired is None
 
 

@@ -19,9 +19,15 @@ from policy.plan.producers.recorded import names_its_item
 from policy.ssa.payload import Desired, digest_of
 from policy.tenancy import Tenancy, Unit, is_reserved
 
+_NO_ITEM = ""
+"""The item of a rendering of a group without `forEach`."""
+
 
 def has_failed_item(record: Record, intent: Intent, failed: FailedItems) -> bool:
-    """Whether a rendered target also belongs to a failed item. Only data does so in doubt, because that stops other items."""
+    """Whether a rendered target also belongs to a failed item.
+
+    If the record cannot tell, only data is assumed to belong to it, because a True blocks the other items.
+    """
     if record.key in failed.targets:
         return True
     if not failed.units_of(None) or not (has_data(record) or failed.units_of_recorded(record.item)):
@@ -43,7 +49,7 @@ def has_rendered(item: str, record: Record | None) -> bool:
 
 
 def _changes_access(record: Record, target: Desired) -> bool:
-    """A failed item must not keep access that it has never granted."""
+    """Whether a role, a binding or a Secret changes. A failed item must not keep access that it has never granted."""
     return stake_of(record) is Stake.ACCESS and target.digest != record.payload
 
 
@@ -62,16 +68,18 @@ def without_rivals(
     refused: list[tuple[Desired, Invalid]] = []
     for key, by_item in by_key.items():
         record = records.get(key)
-        has_failed_owner = bool(record and record.item and record.item not in by_item and has_failed_item(record, intent, failed))
+        belongs_to_failed_item = bool(
+            record and record.item and record.item not in by_item and has_failed_item(record, intent, failed)
+        )
         candidates = {item: found for item, found in by_item.items() if not _takes_data(found[0], record)}
-        winners = _winners(candidates, record, has_failed_owner=has_failed_owner)
+        winners = _winners(candidates, record, belongs_to_failed_item=belongs_to_failed_item)
         if record and winners and _changes_access(record, by_item[min(winners)][0]):
-            has_failed_owner = False
+            belongs_to_failed_item = False
         stays_shared = record is not None and is_several(record.item) and len(by_item) > 1
-        is_shared = len(winners) > 1 or has_failed_owner or stays_shared
-        sharers = [*winners, record.item] if record and has_failed_owner else list(winners)
+        is_shared = len(winners) > 1 or belongs_to_failed_item or stays_shared
+        sharers = [*winners, record.item] if record and belongs_to_failed_item else list(winners)
         if grants_access(key) and not all(by_item[item][0].item_digest for item in winners):
-            sharers.append("")  # the changes of an item from outside the unit follow the waves, like those of the spec
+            sharers.append(_NO_ITEM)  # the changes of an item from outside the unit follow the waves, like those of the spec
         common = shared_by(by_item[min(winners)][0], sharers) if winners and is_shared else ""
         for item, renderings in by_item.items():
             if item in winners:
@@ -83,8 +91,8 @@ def without_rivals(
 
 
 def shared_by(target: Desired, items: Collection[str]) -> str:
-    """`Record.item` for a target of these items. Private data must stay with their namespace after they are deleted."""
-    return several(items, with_namespace=_is_private(target))
+    """`Record.item` for a target of these items. Their own data must stay with their namespace after they are deleted."""
+    return several(items, with_namespace=_has_own_data(target))
 
 
 class _Content(NamedTuple):
@@ -99,12 +107,12 @@ class _Content(NamedTuple):
         return cls(digests[0] if len(digests) == 1 else digest_of(digests), renderings[0].policy)
 
 
-def _winners(by_item: Mapping[str, Sequence[Desired]], record: Record | None, *, has_failed_owner: bool) -> dict[str, None]:
-    """The items whose rendering is applied. A group without `forEach` precedes them all, and then come those that have it."""
+def _winners(by_item: Mapping[str, Sequence[Desired]], record: Record | None, *, belongs_to_failed_item: bool) -> dict[str, None]:
+    """The items whose rendering is applied. A group without `forEach` wins, and then the items that have the target already."""
     contents = {item: _Content.of(renderings) for item, renderings in by_item.items()}
-    is_kept = has_failed_owner and record is not None and is_single(record.item)
-    if "" in contents:
-        chosen = contents[""]
+    is_kept = belongs_to_failed_item and record is not None and is_single(record.item)
+    if _NO_ITEM in contents:
+        chosen = contents[_NO_ITEM]
     elif record is not None and record.item in contents:
         chosen = contents[record.item]
     elif _mixes_data(by_item):
@@ -122,8 +130,8 @@ def _winners(by_item: Mapping[str, Sequence[Desired]], record: Record | None, *,
     return dict.fromkeys(item for item, content in contents.items() if content == chosen)
 
 
-def _is_private(rendering: Desired) -> bool:
-    """Whether equal manifests stand for different data."""
+def _has_own_data(rendering: Desired) -> bool:
+    """Whether each such object has its own data, even if the manifests are equal."""
     return rendering.generated or rendering.ref.kind in ("PersistentVolume", "PersistentVolumeClaim", "StatefulSet")
 
 
@@ -133,21 +141,21 @@ def _takes_data(rendering: Desired, record: Record | None) -> bool:
         return False
     if is_several(record.item) and not item_key(record.item).namespace:
         is_of_another_unit = record.unit not in ("", SHARED) and rendering.unit not in ("", record.unit)
-        return _is_private(rendering) and is_of_another_unit
+        return _has_own_data(rendering) and is_of_another_unit
     if item_key(record.item).namespace == item_key(rendering.item).namespace:
         return False
-    return _is_private(rendering) or (has_data(record) and rendering.digest != record.payload)
+    return _has_own_data(rendering) or (has_data(record) and rendering.digest != record.payload)
 
 
 def data_left_behind(targets: Sequence[Desired], records: Mapping[Key, Record]) -> list[Record]:
-    """The records of the data that only items render which must not inherit it."""
+    """The records of the data whose item has left, and that none of the items that render it now may inherit."""
     refused = {target.key for target in targets if _takes_data(target, records.get(target.key))}
     kept = {target.key for target in targets if target.key in refused and not _takes_data(target, records[target.key])}
     return [records[key] for key in refused - kept]
 
 
 def _mixes_data(by_item: Mapping[str, Sequence[Desired]]) -> bool:
-    return len({item_key(item).namespace for item, found in by_item.items() if _is_private(found[0])}) > 1
+    return len({item_key(item).namespace for item, found in by_item.items() if _has_own_data(found[0])}) > 1
 
 
 def _refusal(rendering: Desired, rival: Desired | Record | None) -> Invalid:
@@ -172,14 +180,19 @@ def check_namespace(
     if confined and (tenancy.owner.get(namespace) != unit.tenant or is_reserved(namespace, reserved)):
         remedy = "set metadata.namespace to one of its namespaces, or ask an administrator to use a GlobalTenantResource"
         raise Blocked(Reason.FOREIGN_NAMESPACE, advised(f"{what}: a TenantResource stays inside Tenant {unit.tenant}", remedy))
-    if tenancy.reserves(namespace, reserved) and namespace != item_key(target.item).namespace and not _states(group, namespace):
+    if (
+        tenancy.reserves(namespace, reserved)
+        and namespace != item_key(target.item).namespace
+        and not _names_literally(group, namespace)
+    ):
         remedy = "correct the item, or write that name in metadata.namespace"
         raise Invalid(
             Reason.FOREIGN_NAMESPACE, advised(f"{what}: an item cannot choose the reserved namespace {namespace}", remedy)
         )
 
 
-def _states(group: Group, namespace: str) -> bool:
+def _names_literally(group: Group, namespace: str) -> bool:
+    """Whether the text of a group has this namespace as a fixed value, so that no item has chosen it."""
     pattern = rf"""\bnamespace["']?: *["']?{re.escape(namespace)}(?![\w{{-])"""
     return re.search(pattern, f"{group.targets} {group.template}") is not None
 

@@ -39,7 +39,7 @@ def whole_items(
     A failed item keeps its targets and competes for no others, so each failure can change the result for further items.
     """
     contest = _Contest(targets, records, failed.copy(), intent)
-    contest.withhold(part for part, ref in faults if ref is None or not _defines(contest.by_part.get(part, ()), ref))
+    contest.withhold(part for part, ref in faults if ref is None or not _renders_crd_of(contest.by_part.get(part, ()), ref))
     contest.refuse([refusal for key in contest.by_key for refusal in _contradictions(contest.working((key,)), records.get(key))])
 
     while True:
@@ -47,10 +47,10 @@ def whole_items(
         accepted, refused = without_rivals(working, records, intent, contest.failed)
         if not refused:
             return contest.settled(accepted, working)
-        losers = contest.intruders(refused) or refused
+        losers = contest.certain_refusals(refused) or refused
         while losers:  # a chain of failures must not take a round over all targets for each item
             concerned = contest.refuse(losers)
-            losers = contest.intruders(without_rivals(contest.working(concerned), records, intent, contest.failed)[1])
+            losers = contest.certain_refusals(without_rivals(contest.working(concerned), records, intent, contest.failed)[1])
 
 
 class _Contest:
@@ -86,7 +86,7 @@ class _Contest:
             self._withheld[part] = renderings = self.by_part.get(part, ())
             for target in renderings:
                 self.failed.add(target.unit, target.item)
-                if self._may_have(target):
+                if self._may_have_rendered(target):
                     self.failed.add_copy(target.unit, target.item, target.key)
             concerned.update(target.key for target in renderings)
             concerned.update(self._recorded.get(renderings[0].item, ()) if renderings else ())
@@ -97,10 +97,10 @@ class _Contest:
         self._refused += refusals
         return self.withhold(target.part for target, _ in refusals)
 
-    def intruders(self, refusals: Sequence[Refusal]) -> list[Refusal]:
-        """The refusals of targets that belong to another item or to the spec. They stand, whichever other item fails."""
+    def certain_refusals(self, refusals: Sequence[Refusal]) -> list[Refusal]:
+        """The refusals of targets that belong to another item or to the spec. No failure of a further item can change them."""
         taken = {key for key in {target.key for target, _ in refusals} if self._is_taken(key)}
-        return [(target, problem) for target, problem in refusals if target.key in taken and not self._has(target)]
+        return [(target, problem) for target, problem in refusals if target.key in taken and not self._has_rendered(target)]
 
     def settled(self, accepted: list[Desired], working: list[Desired]) -> Settlement:
         """The result. Refused configuration is not pruned, and neither is data that a failed item may inherit."""
@@ -110,14 +110,14 @@ class _Contest:
         return Settlement(accepted, working, withheld, self._refused, self.failed)
 
     def _is_taken(self, key: Key) -> bool:
-        if any(not target.item or self._has(target) for target in self.by_key[key]):
+        if any(not target.item or self._has_rendered(target) for target in self.by_key[key]):
             return True
         return key in self._records and has_failed_item(self._records[key], self._intent, self.failed)
 
-    def _has(self, target: Desired) -> bool:
+    def _has_rendered(self, target: Desired) -> bool:
         return has_rendered(target.item, self._records.get(target.key))
 
-    def _may_have(self, target: Desired) -> bool:
+    def _may_have_rendered(self, target: Desired) -> bool:
         return target.key in self._records and may_belong_to(target.item, self._records[target.key], self._intent)
 
 
@@ -135,7 +135,7 @@ def _contradictions(renderings: Collection[Desired], record: Record | None) -> I
             yield from ((target, problem) for target in own if target.unit not in unaffected)
 
 
-def _defines(renderings: Iterable[Desired], ref: Ref) -> bool:
+def _renders_crd_of(renderings: Iterable[Desired], ref: Ref) -> bool:
     """Whether an item renders the CRD of a document. The kind stays unknown until that CRD is applied."""
     for manifest in (target.manifest for target in renderings if target.key[:2] == CRD):
         if (text_at(manifest, "spec", "group"), text_at(manifest, "spec", "names", "kind")) == (ref.group, ref.kind):

@@ -24,7 +24,7 @@ _ESCALATION = re.compile(
     re.DOTALL,
 )
 _RULE = re.compile(r'(?:Resources|NonResourceURLs):\["(?P<resource>[^"]+)"[^{}]*Verbs:\[(?P<verbs>[^\]]*)\]')
-_LISTED = 120  # characters of the missing permissions
+_MAX_LISTED = 120  # characters of the missing permissions
 
 
 def rbac_argument(parent: Parent, options: str) -> str:
@@ -104,4 +104,4 @@ def denial_in(problem: Problem) -> Denial | None:
 def _missing_permissions(rules: str) -> str:
     """The first permissions of the rules that the API server lists in Go's syntax."""
     missing = [f"{verb} {resource}" for resource, verbs in _RULE.findall(rules) for verb in verbs.replace('"', "").split()]
-    return f" ({cut(some(missing), _LISTED)})" if missing else ""
+    return f" ({cut(some(missing), _MAX_LISTED)})" if missing else ""

@@ -100,7 +100,7 @@ def target_causes(records: Iterable[Record]) -> list[str]:
 def unit_causes(failures: Iterable[tuple[str, str, str]], noun: str) -> list[str]:
     """One text for each cause among (unit, name of the group, message). `noun` is `namespace` or `tenant`."""
     texts = []
-    for group, message, units in _by_cause(failures, noun):
+    for group, message, units in _units_by_cause(failures, noun):
         where = f" for {counted(len(units), noun)} ({some(units)})" if units else ""
         what = f" group {group}" if group else ""
         texts.append(f"failed to render{what}{where}: {message}")
@@ -109,15 +109,15 @@ def unit_causes(failures: Iterable[tuple[str, str, str]], noun: str) -> list[str
 
 def render_failures(failures: Iterable[tuple[str, str, str]], noun: str) -> list[Manifest]:
     """`status.renderFailures`, for the arguments of `unit_causes`."""
-    causes = _by_cause(failures, noun)
-    room = _STORED_UNITS
+    causes = _units_by_cause(failures, noun)
+    units_left = _STORED_UNITS
     entries: list[Manifest] = []
     for _, message, units in causes[:_STORED_CAUSES]:
-        if room > 0:
-            entries.append({"message": cut(message, _STORED_MESSAGE)} | ({"units": units[:room]} if units else {}))
-        room -= len(units)
+        if units_left > 0:
+            entries.append({"message": cut(message, _STORED_MESSAGE)} | ({"units": units[:units_left]} if units else {}))
+        units_left -= len(units)
 
-    if room < 0 or len(entries) < len(causes):
+    if units_left < 0 or len(entries) < len(causes):
         entries.append({"message": f"more {noun}s or groups failed to render than the status can list"})
     return entries
 
@@ -159,7 +159,7 @@ def _items(failures: Iterable[ItemFailure]) -> list[str]:
     return sorted({failure.item for failure in failures})
 
 
-def _by_cause(failures: Iterable[tuple[str, str, str]], noun: str) -> list[tuple[str, str, list[str]]]:
+def _units_by_cause(failures: Iterable[tuple[str, str, str]], noun: str) -> list[tuple[str, str, list[str]]]:
     """The group, the message and the units of each cause."""
     ordered = sorted(failures)
     generals = _causes([(message, unit) for unit, _, message in ordered], noun)
@@ -177,14 +177,14 @@ def _causes(messages: Sequence[tuple[str, str]], noun: str) -> list[str]:
     All messages may mention one fixed namespace, such as that of the ServiceAccount. The message about that namespace then gets
     one placeholder too many, so it uses a common form that also fits it.
     """
-    mark = f"<{noun}>"
+    placeholder = f"<{noun}>"
     generals = [_generalize(message, name, noun) for message, name in messages]
     counts = Counter(generals)
-    common = sorted(counts, key=lambda general: (-counts[general], general.count(mark)))[:_COMMON]
+    common = sorted(counts, key=lambda general: (-counts[general], general.count(placeholder)))[:_COMMON]
 
     causes = []
     for (message, name), general in zip(messages, generals, strict=True):
-        fitting = (form for form in common if form.replace(mark, name) == message)
+        fitting = (form for form in common if form.replace(placeholder, name) == message)
         causes.append(next(fitting, general))
     return causes
 

@@ -47,9 +47,9 @@ def unless_locked(decision: Decision, owner: Owner) -> Decision:
         return decision
 
     shares = item.live.held_by(owner.manager) is not None
-    is_author = decision.created and all(hold.mark != "created" for hold in lockers)
-    is_idle = not decision.writes and decision.verb != Verb.CONFLICT
-    if is_idle and (is_author or not shares):
+    is_sole_creator = decision.created and all(hold.mark != "created" for hold in lockers)
+    needs_no_write = not decision.writes and decision.verb != Verb.CONFLICT
+    if needs_no_write and (is_sole_creator or not shares):
         return decision
     return Decision(item, Verb.CONFLICT, Reason.PROTECTED, _locked_message(lockers, shares=shares), created=decision.created)
 
@@ -67,15 +67,16 @@ def unforceable_conflicts(decision: Decision, conflicts: Mapping[str, str]) -> d
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied
     superiors = decision.item.superior_managers
-    fixed = {field: managers for field, managers in conflicts.items() if superiors.intersection(managers.split(", "))}
-    return fixed if decision.forces else disputed(desired, conflicts) | fixed
+    of_superiors = {field: managers for field, managers in conflicts.items() if superiors.intersection(managers.split(", "))}
+    return of_superiors if decision.forces else disputed(desired, conflicts) | of_superiors
 
 
 def is_restricted(owner: Owner, decision: Decision | None) -> bool:
     """Whether admission must check a request of this parent against the platform's protection.
 
-    That covers every kind of write, and a protection that begins after the plan. Of a permit, only an apply under a known guard
-    is checked: nothing may refuse its revocation, and admission takes a permit of an earlier release for the platform's.
+    The check covers every kind of write, and a protection that begins after the plan. For a permit, it covers only an apply to an
+    object that is known to be protected. Nothing may refuse a revocation, and admission cannot tell that a permit of an
+    earlier release is local.
     """
     if not owner.local:
         return False
@@ -86,7 +87,7 @@ def is_restricted(owner: Owner, decision: Decision | None) -> bool:
     return not any(hold.manager in decision.item.transfer_from for hold in decision.item.higher)
 
 
-def unless_outlasting(decision: Decision) -> Decision:
+def release_if_locked(decision: Decision) -> Decision:
     """Release in place of Orphan, if the fields would stay for good in an object that the platform has created and locked."""
     item = decision.item
     if decision.verb != Verb.ORPHAN or has_data(item.record):

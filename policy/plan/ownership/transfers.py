@@ -28,12 +28,12 @@ def may_inherit(decision: Decision, owner: Owner) -> bool:
     item = decision.item
     if item.live is None:
         return False
-    if item.transfer_from or hooks_of(owner).inherits(decision, owner) or _overrides(decision, owner):
+    if item.transfer_from or hooks_of(owner).inherits(decision, owner) or _may_override(decision, owner):
         return True
-    return decision.reason == Reason.TAKE_OVER or _completes(decision, owner) or _repeats(decision)
+    return decision.reason == Reason.TAKE_OVER or _completes_takeover(decision, owner) or _repeats_takeover(decision)
 
 
-def _overrides(decision: Decision, owner: Owner) -> bool:
+def _may_override(decision: Decision, owner: Owner) -> bool:
     """Whether the update of a target may have to take fields from local parents, or from co-owners of protected fields."""
     if decision.verb != Verb.APPLY or decision.metadata_only:
         return False
@@ -56,7 +56,7 @@ def with_exclusive_fields(record: Record, decision: Decision, owner: Owner, appl
     return replace(record, exclusive=exclusive_fields(applied, owner.manager, decision.item.exclusive))
 
 
-def _completes(decision: Decision, owner: Owner) -> bool:
+def _completes_takeover(decision: Decision, owner: Owner) -> bool:
     """Whether this is the first edit of a target whose takeover is unfinished. A repair or a restore is no edit."""
     item = decision.item
     if item.live is None or item.record is None or item.desired is None or not item.live.writers:
@@ -65,7 +65,8 @@ def _completes(decision: Decision, owner: Owner) -> bool:
     return is_edit and decision.created and owner.traits.has_groups and bool(unfinished(item, item.live))
 
 
-def _repeats(decision: Decision) -> bool:
+def _repeats_takeover(decision: Decision) -> bool:
+    """Whether the apply also takes the fields that a tool has applied again since the takeover."""
     return decision.source.policy.creation is Creation.TAKE_OVER and not decision.metadata_only
 
 
@@ -105,15 +106,15 @@ def _transfers(decision: Decision, owner: Owner, found: Manifest, unowned: Field
             if item.is_own_orphan
             else take_over.from_previous_writer(unowned, author=_local_author(item))
         )
-    elif item.live is not None and _completes(decision, owner):
+    elif item.live is not None and _completes_takeover(decision, owner):
         yield take_over.from_unfinished_takeover(unfinished_roles(item.record, item.live.taken_from))
-    elif _repeats(decision):
+    elif _repeats_takeover(decision):
         yield take_over.from_repeated_apply()
 
     if item.transfer_from:
         yield from_parents(found, item.desired, item.transfer_from)
     yield from hooks_of(owner).transfers(decision, owner, found)
-    if decision.reason != Reason.TAKE_OVER and _overrides(decision, owner):
+    if decision.reason != Reason.TAKE_OVER and _may_override(decision, owner):
         yield from _overriding_transfers(decision, item.desired, owner, found)
 
 

@@ -1,4 +1,4 @@
-"""Keeps a query from reading the objects that descend from its own output."""
+"""Keeps a query from reading the objects that descend from its own output. A `Lineage` lists what an object was made from."""
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
@@ -73,14 +73,14 @@ def reads_own_output(group: Group, query: Query) -> bool:
 
 
 def _lineages(manifest: Manifest) -> Iterator[Lineage]:
-    """Those that the creators of an object have applied. An adopted object exists without its parent's sources."""
-    return (lineage for _, lineage in _stated(manifest, "created"))
+    """The lineages that the creators of an object have applied. An adopted object exists without its parent's sources."""
+    return (lineage for _, lineage in _lineages_by_holder(manifest, "created"))
 
 
 def _merged_into(manifest: Manifest, query: str, keys: Collection[str]) -> frozenset[str]:
     """The ancestors of what other queries have merged into an adopted object, or into these keys of it."""
     merged = frozenset[str]()
-    for manager, lineage in _stated(manifest, "adopted"):
+    for manager, lineage in _lineages_by_holder(manifest, "adopted"):
         if query in lineage.direct and not lineage.is_copy:
             continue
         owned = entry_of(manifest, manager) or {}
@@ -89,7 +89,7 @@ def _merged_into(manifest: Manifest, query: str, keys: Collection[str]) -> froze
     return merged
 
 
-def _stated(manifest: Manifest, mark: str) -> Iterator[tuple[str, Lineage]]:
+def _lineages_by_holder(manifest: Manifest, mark: str) -> Iterator[tuple[str, Lineage]]:
     metadata = manifest["metadata"]
     labels = metadata.get("labels") or {}
     if MANAGED in labels and mark in labels.values() and "managedFields" in metadata:
@@ -107,9 +107,9 @@ def is_ancestor(source: Manifest, lineage: Lineage, namespace: str, name: str) -
 
 
 def distinction(groups: Sequence[Group], group: Group, query: Query) -> str:
-    """Distinguishes a query from an equal one in another group.
+    """A text that distinguishes a query from an equal one in another group, or "" if there is none.
 
-    A position would not do: after a reordering, a group would take its sources for its output, and prune their copies.
+    It is not the position: after a reordering, a group would mistake its sources for its output, and prune their copies.
     """
     others = (each for other in groups if other is not group for each in (*other.context, *other.copies))
     has_twin = any((each.kind, each.index) == (query.kind, query.index) for each in others)

@@ -147,7 +147,7 @@ def test_with_a_false_condition_only_an_existing_binding_counts_as_unapplied(des
 def test_people_that_a_user_may_have_added_keep_their_access(people, condition, taken, ending):
     recorded = replace(OLD, people=people)
     unfinished = Unfinished(decision(binding(), recorded, condition=condition), Reason.WAITING)
-    assert rule(recorded).judge(unfinished, Subjects(frozenset({ALICE, BOB}), taken=taken)) == Verdict(ending)
+    assert rule(recorded).judge(unfinished, Subjects(frozenset({ALICE, BOB}), owned_by_client=taken)) == Verdict(ending)
 
 
 @pytest.mark.parametrize(
@@ -163,7 +163,7 @@ def test_people_that_a_user_may_have_added_keep_their_access(people, condition, 
 )
 def test_access_that_remains_is_reported_with_its_reason_and_its_remedy(decided, taken, reason, remedy):
     replacing = rule(replacements=Replacements([binding(ALICE, name="new")]))
-    ending, waiting = replacing.judge(Unfinished(decided, reason), Subjects(frozenset({ALICE}), taken=taken))
+    ending, waiting = replacing.judge(Unfinished(decided, reason), Subjects(frozenset({ALICE}), owned_by_client=taken))
     assert (ending, waiting.people, waiting.reason) == (set(), {ALICE}, reason)
     assert remedy in waiting.message
 

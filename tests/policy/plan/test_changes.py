@@ -7,7 +7,7 @@ import pytest
 from apis.intent import Deletion, GroupRef, Pace
 from apis.reasons import Reason
 from apis.record import PendingChange
-from policy.plan.changes import is_replaced, numbered, stamped
+from policy.plan.changes import is_replaced, numbered, with_pending_change
 from policy.plan.decide import Decision, Verb, decide
 from policy.plan.order import Plan
 from tests.support.build import OWNER, hold, item, live, record, want
@@ -61,13 +61,13 @@ def test_a_withdrawal_records_that_it_follows_another_object():
 @pytest.mark.parametrize("wait", [True, False])
 def test_an_applied_change_is_unfinished_only_if_its_health_is_awaited(wait):
     target = want(kind="Deployment", api="apps/v1", wait=wait)
-    assert bool(stamped(decide(item(target), OWNER), record(target), FIFTH).change) is wait
+    assert bool(with_pending_change(decide(item(target), OWNER), record(target), FIFTH).change) is wait
 
 
 @pytest.mark.parametrize("deletion", Deletion)
 def test_a_change_to_orphan_is_recorded_although_the_apply_has_failed(deletion):
     decision = decide(item(want(deletion=deletion), None, record(payload="old")), OWNER)
-    assert stamped(decision, record(ok=False), FIFTH).policy.deletion is deletion
+    assert with_pending_change(decision, record(ok=False), FIFTH).policy.deletion is deletion
 
 
 @pytest.mark.parametrize(
@@ -77,9 +77,9 @@ def test_a_change_to_orphan_is_recorded_although_the_apply_has_failed(deletion):
 def test_generated_values_are_a_new_change_only_if_they_update_an_object(condition, verb, uid, number):
     failed = record(uid=uid, ok=False, payload="old", change=PendingChange(3, 3, "earlier"))
     decision = Decision(item(want(condition=condition), None, failed), verb, Reason.CHANGED)
-    assert stamped(decision, failed, FIFTH).change.number == number
+    assert with_pending_change(decision, failed, FIFTH).change.number == number
 
 
 def test_a_failed_removal_keeps_its_change():
     failed = record(ok=False, change=PendingChange(3))
-    assert stamped(decide(item(None, live(hold()), failed), OWNER), failed, FIFTH) == failed
+    assert with_pending_change(decide(item(None, live(hold()), failed), OWNER), failed, FIFTH) == failed

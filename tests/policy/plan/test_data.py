@@ -14,7 +14,16 @@ from policy.plan.decide import Verb, decide
 from policy.plan.order import Plan
 from policy.removal.budget import Pruned, limit
 from policy.removal.confirm_settings import ConfirmSettings
-from policy.removal.containers import Content, Stay, containers_of, creators, is_searched, other_stay, own_stay, unrecorded_stay
+from policy.removal.containers import (
+    Content,
+    Stay,
+    containers_of,
+    creators,
+    is_searched,
+    why_other_stays,
+    why_own_stays,
+    why_unrecorded_stays,
+)
 from policy.settings import ControllerSettings
 from tests.support.build import ME, OTHER, OWNER, applied, hold, item, live, parent, policy, record, stored, want
 from tests.support.evidence import after_gates
@@ -115,7 +124,7 @@ def test_data_that_had_a_source_waits_whatever_has_withdrawn_it(recorded, left, 
     ],
 )
 def test_a_target_of_the_same_parent_stays(recorded, leaving, removed, stay):
-    assert own_stay(recorded, removal(recorded) if removed else None, [recorded.key] * leaving) is stay
+    assert why_own_stays(recorded, removal(recorded) if removed else None, [recorded.key] * leaving) is stay
 
 
 @pytest.mark.parametrize(
@@ -132,7 +141,7 @@ def test_a_target_of_the_same_parent_stays(recorded, leaving, removed, stay):
     ],
 )
 def test_a_target_of_another_parent_stays(recorded, other, guarded, stay):
-    assert other_stay(recorded, other, SPACE.key, is_guarded=guarded) is stay
+    assert why_other_stays(recorded, other, SPACE.key, is_guarded=guarded) is stay
 
 
 MARKS = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
@@ -151,7 +160,7 @@ MARKS = {MANAGED: "true", f"{PARENT_PREFIX}{ME}": "created"}
     ],
 )
 def test_an_object_without_a_record_stays(target, found, known, stay):
-    assert unrecorded_stay(target.key, found, SPACE.key, known) is stay
+    assert why_unrecorded_stays(target.key, found, SPACE.key, known) is stay
 
 
 def test_a_custom_resource_is_in_its_namespace_and_in_its_crd():

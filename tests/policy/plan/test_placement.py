@@ -73,7 +73,7 @@ def test_non_string_in_string_data_is_a_spec_error(value: Any) -> None:
         pytest.param(
             document("ClusterRole"),
             ROLES,
-            where(ScopeKind.ALL_NAMESPACES, namespaced=True, trusted=True),
+            where(ScopeKind.ALL_NAMESPACES, namespaced=True, is_permit_or_instance=True),
             "",
             id="a cluster-scoped kind of a Template",
         ),

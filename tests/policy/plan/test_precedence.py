@@ -16,9 +16,9 @@ from policy.plan.ownership.precedence import (
     may_be_evicted,
     overridden,
     possibly_joinable,
+    release_if_locked,
     sharing_note,
     unforceable_conflicts,
-    unless_outlasting,
 )
 from policy.plan.ownership.ranking import ranked
 from policy.ssa.origin import Origin
@@ -134,7 +134,7 @@ def test_a_parent_that_has_only_lost_its_entry_is_not_evicted():
 )
 def test_orphaned_fields_do_not_stay_in_an_object_of_the_platform(above, data, verb):
     given = under(above, None, hold(), known=record(want(deletion="Orphan"), generated=data))
-    assert unless_outlasting(decide(given, LOCAL)).verb == verb
+    assert release_if_locked(decide(given, LOCAL)).verb == verb
 
 
 @pytest.mark.parametrize(("force", "expected"), [(True, [".a", ".both"]), (False, [".a", ".b", ".both"])])

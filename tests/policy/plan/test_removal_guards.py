@@ -9,7 +9,7 @@ from apis.meta import CONFIRM_PRUNE
 from apis.reasons import Reason
 from apis.record import SHARED, PendingChange
 from apis.selector import Selector
-from policy.plan.changes import numbered, stamped
+from policy.plan.changes import numbered, with_pending_change
 from policy.plan.decide import Decision, Verb, decide
 from policy.plan.order import Plan
 from policy.plan.producers.departure import departures
@@ -142,14 +142,14 @@ def test_a_target_keeps_the_number_of_the_plan_that_withdrew_it(known, unit, bef
 )
 def test_a_failed_target_keeps_the_number_of_the_plan_that_first_tried_its_manifest(before, after):
     decision = Decision(item(MAP, live(hold()), before), Verb.APPLY, Reason.CHANGED)
-    assert stamped(decision, record(ok=False), Plan(OWNER, (), number=5)).change == after
+    assert with_pending_change(decision, record(ok=False), Plan(OWNER, (), number=5)).change == after
 
 
 @pytest.mark.parametrize(("uid", "confirmed"), [("u1", Reason.RECREATE_BLOCKED), ("u2", "")])
 def test_a_confirmation_does_not_pass_to_the_recreated_object(uid, confirmed):
     before = record(change=PendingChange(3, 3, MAP.digest, confirmed=Reason.RECREATE_BLOCKED))
     decision = Decision(item(MAP, live(hold()), before), Verb.APPLY, Reason.CHANGED)
-    assert stamped(decision, record(ok=False, uid=uid), Plan(OWNER, (), number=5)).change.confirmed == confirmed
+    assert with_pending_change(decision, record(ok=False, uid=uid), Plan(OWNER, (), number=5)).change.confirmed == confirmed
 
 
 @pytest.mark.parametrize("reason", [Reason.REPLACEMENT_PENDING, Reason.RECREATE_BLOCKED])

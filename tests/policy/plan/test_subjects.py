@@ -79,7 +79,7 @@ def test_the_people_of_an_adopted_binding_belong_to_the_owner_of_the_list(writer
 )
 def test_edited_subjects_are_taken_unless_the_parent_overwrites_or_deletes_them(desired, condition, writer, taken):
     decision = decide(item(desired, live(hold()), OLD, condition=condition), OWNER)
-    assert subjects_of(found(writer), decision, OWNER).taken is taken
+    assert subjects_of(found(writer), decision, OWNER).owned_by_client is taken
 
 
 def test_a_record_has_the_applied_people_until_they_are_removed():
