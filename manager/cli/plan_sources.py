@@ -239,7 +239,7 @@ def read_objects(view: PlanSources, *, needs_parent: bool) -> list[Found]:
         check_namespace(found, view.files_namespace)
     check_fields(found)
     names = ", ".join(map(name_of, view.paths))
-    parents = [(item, kind) for item, kind in copyhold_objects(found) if kind.lower is not None]
+    parents = [(item, kind) for item, kind in copyhold_objects(found) if kind.is_parent]
     if view.offline and not parents:
         fix = "add a GlobalTenantResource, TenantResource or Template instance with -f, or use --context to read a cluster"
         raise Invalid(Reason.INVALID, f"{names}: contains no parent: {fix}")

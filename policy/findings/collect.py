@@ -58,7 +58,7 @@ def _check(subject: Parent, now: datetime) -> list[Finding]:
 def _findings_of(subject: Parent, now: datetime) -> Iterator[Finding]:
     if subject.traits.temporary:
         return permit_findings(subject, now)
-    if subject.kind.lower is not None:
+    if subject.kind.is_parent:
         return parent_findings(subject, now)
     return _condition_findings(subject)
 

@@ -57,7 +57,7 @@ class Coverage:
 
 def coverages(subjects: Iterable[Parent], namespace: str, world: Tenancy, reserved: frozenset[str]) -> list[Coverage]:
     """One entry for each parent, except for the local parents of other tenants. The namespace must exist."""
-    parents = (each for each in subjects if each.kind.lower is not None and not each.traits.temporary)
+    parents = (each for each in subjects if each.kind.is_parent and not each.traits.temporary)
     return in_order(coverage(each, namespace, world, reserved) for each in parents if _is_related(each, namespace, world))
 
 

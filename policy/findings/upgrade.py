@@ -42,7 +42,7 @@ def _needs_new_output(binding: Manifest) -> bool:
 
 def application_findings(subjects: Sequence[Parent], applications: Iterable[Manifest]) -> Iterator[Finding]:
     """One note for each Application of Argo CD that lacks the option, on the first of its parents and permit templates."""
-    by_key: dict[Key, Parent] = {each.ref.key: each for each in subjects if each.kind.lower is not None or each.kind in TEMPLATES}
+    by_key: dict[Key, Parent] = {each.ref.key: each for each in subjects if each.kind.is_parent or each.kind in TEMPLATES}
     for application in applications:
         if not includes_mutations(application) and (keys := by_key.keys() & resources_of(application)):
             ref = Ref.of(application)

@@ -127,7 +127,7 @@ def _namespace_document(view: NamespaceView, coverages: Sequence[Coverage]) -> M
 
 
 def _noun(kind: Kind) -> str:
-    if kind.lower is not None:
+    if kind.is_parent:
         return "permit" if kind.traits.temporary else "parent"
     return "tenant" if kind is TENANT else "template"
 

@@ -83,7 +83,7 @@ async def _read_left(cluster: ApiCluster, sources: list[Source], request: Reques
     if not request.name:
         return await find_leftovers(cluster, request.namespace, home, [each for source in sources for each in source.subjects])
     source = sources[0]
-    if not source.kind.traits.has_groups or source.kind.lower is None:
+    if not source.kind.traits.has_groups or not source.kind.is_parent:
         return Leftovers()
     home = source.namespace or home
     # A search for locked objects would read the targets of all other parents, which is too slow for each look at a parent.

@@ -89,7 +89,7 @@ def _exposed(parent: Parent, fault: str) -> Blocked:
 
 async def check_runners(session: Session, parents: Sequence[Parent]) -> None:
     """Raise Blocked if the roles of a permit template would move to another ServiceAccount while its permits need them."""
-    for template in (each for each in parents if each.kind.lower is None):
+    for template in (each for each in parents if not each.kind.is_parent):
         live = await session.read(template)
         if live is not None and _runner(live) != _runner(template):
             await check_unused(session, template, "the permissions of the present spec.impersonation", moves=True)

@@ -57,7 +57,7 @@ class UserView(Layer):
             if namespace or actor or not self._homes:
                 raise
             kind = find(resource.group, resource.kind)
-            if kind is not None and kind.lower is not None and not kind.namespaced:
+            if kind is not None and kind.is_parent and not kind.namespaced:
                 return Listing([], VERSION)  # a handover to the platform then looks like a deletion
             if not resource.namespaced and resource != NAMESPACES:
                 raise

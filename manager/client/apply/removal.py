@@ -101,7 +101,7 @@ async def _deletable_roles(session: Session, named: Sequence[Parent], existing: 
     roles = await generated_roles(session, named, printed, labels=[""])  # a role whose label was removed still grants
     for key in (key for key in roles.own if not is_elsewhere(key)):
         await check_verb(session.cluster, "delete", RBAC_RESOURCES[key.kind], key)
-    for template in (each for each in named if each.kind.lower is None):
+    for template in (each for each in named if not each.kind.is_parent):
         try:
             await check_unused(session, template, "its roles")
         except Blocked as problem:
@@ -118,7 +118,7 @@ async def check_removal(session: Session, named: Sequence[Parent], removal: Remo
             await _read_if_present(session, await _resource(session, parent), parent.ref.key, planned.get(parent.ref.key))
         for key in (key for key in removal.roles.own if not is_elsewhere(key)):
             await _read_if_present(session, RBAC_RESOURCES[key.kind], key, removal.roles.own[key])
-        for template in (each for each in named if each.kind.lower is None and removal.roles.own):
+        for template in (each for each in named if not each.kind.is_parent and removal.roles.own):
             await check_unused(session, template, "its roles")
         if replans:
             await check_forecast(session, removal.planner, named, removal.forecast)

@@ -13,7 +13,7 @@ from policy.permits.approval.template_edits import edit_warnings, template_diges
 async def waiting_permit_warnings(session: Session, parents: Sequence[Parent]) -> list[str]:
     """One warning for each request that the change ends, and for each booking that keeps its snapshot."""
     warnings: list[str] = []
-    for template in (each for each in parents if each.kind.lower is None):
+    for template in (each for each in parents if not each.kind.is_parent):
         live = await session.read(template)
         if live is None or template_digest(live.object["spec"]) == template_digest(template.object["spec"]):
             continue

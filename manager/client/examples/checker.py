@@ -20,7 +20,7 @@ class ExampleChecker:
     def __init__(self, client: DynamicClient, makes: Iterable[Ref]) -> None:
         self._client = client
         found = ((find(ref.group, ref.kind), ref) for ref in makes)
-        self._parents = [(kind, ref) for kind, ref in found if kind is not None and kind.lower is not None]
+        self._parents = [(kind, ref) for kind, ref in found if kind is not None and kind.is_parent]
         self._kept: dict[str, Any] = {}
 
     async def failures(self, expect: Expect) -> list[str]:

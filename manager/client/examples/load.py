@@ -90,7 +90,7 @@ def _step_files(expect: Path) -> Iterator[Path]:
 def _position(key: Key) -> tuple[int, int]:
     """Parents come after everything that they read, and permits after their templates."""
     kind = find(key.group, key.kind)
-    return (0 if kind is None or kind.lower is None else 1 + kind.traits.temporary), rank(key)
+    return (0 if kind is None or not kind.is_parent else 1 + kind.traits.temporary), rank(key)
 
 
 def _without_server_fields(manifest: Manifest) -> Manifest:

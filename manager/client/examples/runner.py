@@ -331,7 +331,7 @@ def _set_cache(elector: ExampleElector, cache: Cache) -> None:
 
 def _is_parent(ref: Ref) -> bool:
     kind = find(ref.group, ref.kind)
-    return kind is not None and kind.lower is not None
+    return kind is not None and kind.is_parent
 
 
 def title(example: Example, number: int) -> str:

@@ -56,7 +56,7 @@ async def gather(
                 with suppress(Unreadable):  # the kind is reported as left out anyway
                     await _add_objects(cache, reader, kind, home)
             cache.unreadable[kind.group, kind.kind] = problem
-            omit(_omission(problem, may_hide_changes=kind.lower is not None and not kind.traits.temporary))
+            omit(_omission(problem, may_hide_changes=kind.is_parent and not kind.traits.temporary))
     try:
         found, cache.tenants_unknown = await _tenants(reader, settings.tenants)
     except Unreadable as problem:
@@ -96,7 +96,7 @@ async def _own_namespace(reader: ClusterReader, home: str) -> list[Manifest]:
 
 
 async def _add_objects(cache: Cache, reader: ClusterReader, kind: Kind, namespace: str = "") -> None:
-    if kind.lower is not None:
+    if kind.is_parent:
         parents = (Parent(kind, manifest) for manifest in await objects_of(reader, kind, namespace))
         cache.parents.update({parent.uid: parent for parent in parents})
     elif kind.family is not Family.NATIVE:

@@ -110,7 +110,7 @@ def _invalid_objects(found: Sequence[Found]) -> Iterator[tuple[Found, str]]:
         if (item.manifest["apiVersion"], item.manifest["kind"]) == ("v1", "Namespace"):
             yield from ((item, f"{Ref.of(item.manifest)}: {error}") for error in schemas.errors(item.manifest, complete=False))
     for item, kind in copyhold_objects(found):
-        if kind.family is Family.NATIVE and (kind.lower is None or kind.traits.temporary):
+        if kind.family is Family.NATIVE and (not kind.is_parent or kind.traits.temporary):
             try:
                 kind.parse(item.manifest)
             except Invalid as problem:

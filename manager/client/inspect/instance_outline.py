@@ -52,7 +52,7 @@ class _Recording(Layer):
         self._record(actor, resource, namespace, "")
         listing = await self._below.list(resource, namespace, labels=labels, fields=fields, metadata=metadata)
         kind = find(resource.group, resource.kind)
-        if actor is not None or kind is None or kind.lower is None:
+        if actor is not None or kind is None or not kind.is_parent:
             return listing
         # Without its status, an instance that is frozen is rendered too.
         return replace(listing, items=[{key: each[key] for key in each if key != "status"} for each in listing.items])
@@ -83,7 +83,7 @@ async def rendered_instances(planner: Planner, parent: Parent) -> list[tuple[Par
 def instance_kind(group_kind: tuple[str, str]) -> Kind | None:
     """The kind with this API group and name, if it is one of Template Operator's instances."""
     kind = find(*group_kind)
-    return kind if kind is not None and kind.lower is not None and kind.family is not Family.NATIVE else None
+    return kind if kind is not None and kind.is_parent and kind.family is not Family.NATIVE else None
 
 
 async def _plans(planner: Planner, parents: Sequence[Parent]) -> Sequence[PlanReport]:

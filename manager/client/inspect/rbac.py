@@ -69,13 +69,13 @@ class RbacOutput:
 def takes(manifest: Manifest) -> bool:
     """Whether the command prints permissions for an object."""
     kind = find(*Ref.of(manifest).key[:2])
-    return kind is not None and (kind.lower is not None or kind in TEMPLATES)
+    return kind is not None and (kind.is_parent or kind in TEMPLATES)
 
 
 async def named(reader: ClusterReader, text: str) -> Manifest:
     """The object of the argument KIND/NAME or KIND/NAMESPACE/NAME. Raises Invalid."""
     word, _, rest = text.partition("/")
-    called = [kind for kind in kinds(EVERY) if kind.is_called(word) and (kind.lower is not None or kind in TEMPLATES)]
+    called = [kind for kind in kinds(EVERY) if kind.is_called(word) and (kind.is_parent or kind in TEMPLATES)]
     objects = [each for kind in called for each in await objects_of(reader, kind)]
     found = [each for each in objects if rest in ((ref := Ref.of(each)).name, f"{ref.namespace}/{ref.name}")]
     if len(found) > 1:

@@ -39,7 +39,7 @@ class Leftovers:
 
 async def find_leftovers(cluster: ApiCluster, namespace: str, home: str, present: Collection[Parent]) -> Leftovers:
     """Search as `find_left_data` does. The API server leaves out the targets of the largest `present` parents."""
-    living = [parent for parent in present if parent.kind.lower is not None and not parent.deleting]
+    living = [parent for parent in present if parent.kind.is_parent and not parent.deleting]
     labels = {f"{PARENT_PREFIX}{parent.uid}" for parent in living}
     largest = nlargest(_EXCLUDED, living, key=lambda parent: parent.status.get("size") or 0)
     selector = ",".join((MANAGED, *(f"!{PARENT_PREFIX}{parent.uid}" for parent in largest)))
