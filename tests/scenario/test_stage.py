@@ -58,7 +58,9 @@ def test_a_parent_is_created_after_the_triggers_of_the_earlier_tenancy(stage: St
     """A later trigger would start an urgent batch in the first reconcile, and change the order of its writes."""
     triggered: set[str] = set()
     monkeypatch.setattr("manager.controller.informers.BATCH_DELAY", 0.2)
-    monkeypatch.setattr(Triggers, "places", lambda _self, namespaces, tenants, _before: triggered.update(namespaces, tenants))
+    monkeypatch.setattr(
+        Triggers, "tenancy_changed", lambda _self, namespaces, tenants, _before: triggered.update(namespaces, tenants)
+    )
     stage.manager()
     tenant = stage.tenant()
     space = stage.namespace("space", tenant)

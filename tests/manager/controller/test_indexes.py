@@ -149,7 +149,9 @@ class Watching:
     def __init__(self, limit: int) -> None:
         self.streams, self.queued = {}, set()
         triggers = scene().triggers
-        triggers.queue = SimpleNamespace(follow=lambda uid, unit=None: self.queued.add((uid, unit)), add=lambda *_: None)
+        triggers.queue = SimpleNamespace(
+            add_rate_limited=lambda uid, unit=None: self.queued.add((uid, unit)), add=lambda *_: None
+        )
         self.watches = SourceWatches(triggers, self._follow, self.streams.pop, limit)
 
     def _follow(self, name, _resource, handle, **options):
