@@ -265,8 +265,10 @@ class _Uninstall:
         from manager.client.install.release import whoami
 
         cluster, families, only = self.cluster, self.families, steps.of(self.families or EVERY)
-        count, prune = len(await steps.every(cluster, only)), self.mode == REMOVE
-        if not await self.confirm(f"{'remove' if prune else 'release'} all targets of {count} parents and delete the parents"):
+        found, prune = await steps.every(cluster, only), self.mode == REMOVE
+        count, permits = len(found), sum(parent.traits.temporary for parent in found)
+        what = f"{'remove' if prune else 'release'} all targets of {count} parents and delete the parents"
+        if not await self.confirm(f"{what}, among them {permits} permits with their audit trails" if permits else what):
             return 2
         administrator = await whoami(cluster)
         if prune:

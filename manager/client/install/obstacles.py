@@ -9,6 +9,7 @@ from apis.kind import Parent
 from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from apis.record import Record
+from manager.client.install.permits import grants
 from manager.client.install.uninstall import UninstallFailure, confirmation_request, managers, targets_of
 from manager.kube.client import ApiCluster
 from manager.kube.published_settings import read_settings
@@ -59,16 +60,22 @@ def retained_permits(parents: Sequence[Parent], now: datetime) -> list[Uninstall
     if not kept:
         return []
     last = max((parent for parent in parents if parent.uid in kept), key=lambda permit: kept[permit.uid])
-    steps = ["save the permits with `copyhold permit export -A`"]
+    steps = []
+    if active := list(filter(grants, parents)):  # otherwise, the saved audit trail would lack the end
+        rest = f" and the {len(active) - 1} other active ones in the same way" if len(active) > 1 else ""
+        steps.append(f"end {active[0]} with `copyhold permit expire {active[0].name} -n {active[0].namespace}`{rest}")
     others = [parent for parent in parents if not parent.traits.temporary]
     if native := sorted({parent.kind.crd_name for parent in others if parent.kind.family is Family.NATIVE}):
         steps.append(f"prune the targets with `kubectl delete {','.join(native)} --all -A`")
+        steps.append("check with `copyhold status` whether data is left to confirm")
     if any(parent.kind.family is not Family.NATIVE for parent in others):
         steps.append("delete the Template instances")  # with `--all`, kubectl would also delete those of Template Operator
+    steps.append("save the permits with `copyhold permit export -A`")
     more = f", and {len(kept) - 1} other permits are retained too" if len(kept) > 1 else ""
     message = (
         f"its keepFor retains it until {format_time(kept[last.uid])}{more}: {', '.join(steps)}, "
-        "and then run `copyhold uninstall --keep --stop copyhold`, which deletes the permits and their audit trails"
+        "and then run `copyhold uninstall --keep --stop copyhold`, which deletes the permits and their audit trails; "
+        "with Helm, repeat the uninstall after that"
     )
     return [UninstallFailure(str(last), Blocked(Reason.WAITING, message))]
 

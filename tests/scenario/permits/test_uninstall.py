@@ -38,10 +38,13 @@ def test_remove_deletes_nothing_while_a_permit_is_retained_and_its_remedy_remove
     for each in (parent, permit, binding):
         assert "deletionTimestamp" not in place.api.get(each).expect(200).body["metadata"]
 
-    export, delete, keep = (command.split() for command in re.findall("`(.+?)`", said))
+    expire, delete, status, export, keep = (command.split() for command in re.findall("`(.+?)`", said))
     config = f"--kubeconfig={administrator(place)}"
-    assert permit["metadata"]["uid"] in CliRunner().invoke(main, [*export[1:], config]).stdout
+    assert (result := CliRunner().invoke(main, [*expire[1:], config])).exit_code == 0, result.output
     subprocess.run([kubectl, *delete[1:], config], check=True, capture_output=True, timeout=scaled(60))
+    assert "Checked: 1 permit" in CliRunner().invoke(main, [*status[1:], config]).stdout
+    saved = CliRunner().invoke(main, [*export[1:], config]).stdout
+    assert (permit["metadata"]["uid"] in saved, "Expired" in saved) == (True, True)
     with ThreadPoolExecutor() as pool:
         run = pool.submit(uninstalled, administrator(place), *keep[2:], "--yes")
         eventually(lambda: place.api.get(ref("apps/v1", "Deployment", "copyhold", NAMESPACE)).body["spec"]["replicas"] == 0)
