@@ -38,10 +38,9 @@ def offer_in(template: Parent, binder: Parent | None) -> Offer:
     selector = LabelSelector.model_validate((spec.get("namespaceSelectors") or [{}])[0]).lower()
     names = next((each.values for each in selector.requirements if (each.key, each.operator) == (NAME_LABEL, "In")), ())
     by_name = bool(names) and (binder is None or "namespaceSelector" not in _first_group(binder))
-    binding: Manifest = next((each for each in _first_group(template).get("targets") or () if "roleRef" in each), {})
     return Offer(
         template.name,
-        text_at(binding, "roleRef", "name"),
+        offered_role(template),
         names if by_name else (),
         None if by_name else selector,
         requesters=() if approvals.get("auto") else tuple(Counter(named) - Counter(automatic)) or tuple(named),
@@ -50,8 +49,17 @@ def offer_in(template: Parent, binder: Parent | None) -> Offer:
         max_duration=spec.get("maxDuration") or "",
         keep_for=spec.get("keepFor") or "",
         fail_safe=bool(spec.get("failSafe")),
-        cluster_wide=binding.get("kind") == "ClusterRoleBinding",
+        cluster_wide=_granting_binding(template).get("kind") == "ClusterRoleBinding",
     )
+
+
+def offered_role(template: Parent) -> str:
+    """The name of the ClusterRole that the template of an offer grants."""
+    return text_at(_granting_binding(template), "roleRef", "name")
+
+
+def _granting_binding(template: Parent) -> Manifest:
+    return next((each for each in _first_group(template).get("targets") or () if "roleRef" in each), {})
 
 
 def _first_group(parent: Parent) -> Manifest:

@@ -1,12 +1,15 @@
 """The findings for the steps of the upgrade guide that are still to be done. They are notes, so they fail no pipeline."""
 
 import json
+import shlex
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref, text_at
 from policy.apply.field_managers import deploying_tool, is_shared_with_argo_cd
-from policy.apply.offer import is_offer
+from policy.apply.live_offer import offered_role
+from policy.apply.offer import binder_of, is_offer
 from policy.findings.finding import Finding, Places, Urgency
 from policy.kube.argocd import COMPARE_OPTIONS, INCLUDE_MUTATIONS, includes_mutations, resources_of
 from policy.rbac.generated import ENDS_WITH_PARENT, TEMPLATES, is_generated, role_name
@@ -14,24 +17,42 @@ from policy.upgrade.roles import is_earlier_output
 
 REASON = "UpgradeIncomplete"
 
-_WITHOUT_FILES = "If `copyhold apply` or `copyhold copy` has written them, run that command again instead."
+_OLD_ROLES = (
+    "An earlier release has printed its roles. They may not suffice to prune if they are deleted first,"
+    " and a GitOps tool can wait for them after a revert."
+)
 
 
-def role_findings(subjects: Iterable[Parent], bindings: Iterable[Manifest]) -> Iterator[Finding]:
-    """One note for each subject whose root binding is outdated. A tenant cannot forge that of another parent."""
-    outdated = {(Ref.of(each).namespace, Ref.of(each).name): each for each in bindings if _needs_new_output(each)}
+def role_findings(subjects: Sequence[Parent], bindings: Iterable[Manifest]) -> Iterator[Finding]:
+    """One note for each subject with an outdated main binding. The two objects of an offer share one."""
+    outdated: dict[str, list[Manifest]] = {}
+    for binding in filter(_needs_new_output, bindings):
+        outdated.setdefault(binding["metadata"]["name"], []).append(binding)
+
+    def bindings_of(subject: Parent) -> list[Manifest]:
+        """A namespaced parent has one in each of its namespaces. For the others, a tenant's RoleBinding does not count."""
+        named = () if subject.deleting else outdated.get(role_name(subject), ())
+        return [each for each in named if bool(Ref.of(each).namespace) == subject.kind.namespaced]
+
+    binders = {binder_of(each.name).ref.key for each in subjects if is_offer(each.object) and bindings_of(each)}
     for subject in subjects:
-        root = outdated.get((subject.namespace, role_name(subject)))
-        if root is not None and not subject.deleting:
-            tool = deploying_tool(root)
-            place = f"the source from which {tool} applies them." if tool else f"your files. {_WITHOUT_FILES}"
-            yield _note(
-                subject,
-                "An earlier release has printed its roles. Flux can wait for them after a revert, and they may not suffice"
-                " to prune if they are deleted first.",
-                f"Print the roles again, with the options that you have used before, and replace them in {place}",
-                f"copyhold rbac {subject.argument}",
-            )
+        if (found := bindings_of(subject)) and subject.ref.key not in binders:
+            note = _note(subject, _OLD_ROLES, *_advice(subject, deploying_tool(found[0])))
+            yield replace(note, places=Places(tuple(sorted({Ref.of(each).namespace for each in found} - {""}))))
+
+
+def _advice(subject: Parent, tool: str) -> tuple[str, str]:
+    """The remedy and the command for outdated roles."""
+    place = f"the source from which {tool} applies them" if tool else "your files"
+    if is_offer(subject.object):
+        command = f"copyhold permit offer {shlex.quote(offered_role(subject))} --name {subject.name} --export"
+        return f"Export the offer again, and replace its objects in {place}.", command
+    remedy = f"Print the roles again, with the options that you have used before, and replace them in {place}."
+    if not tool:
+        remedy += " If `copyhold apply` or `copyhold copy` has written them, run that command again instead."
+    if subject.namespace:
+        remedy += " If you may not list all namespaces, ask an administrator for the output."
+    return remedy, f"copyhold rbac {subject.argument}"
 
 
 def _needs_new_output(binding: Manifest) -> bool:

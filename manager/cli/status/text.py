@@ -36,6 +36,8 @@ def lines(report: Report, *, whole: bool) -> Iterator[Line]:
         kinds = ", ".join(sorted({omission.kind.kind for omission in report.omissions if omission.only == only}))
         place = f" outside namespace {only}" if only else ""
         yield from _wrapped(f"Left out, because you may not list them{place}: {kinds}", "yellow", first="")
+    if report.findings and (gaps := _unlisted(report)):
+        yield from _wrapped(f"Not checked: {', and '.join(gaps)}.", "yellow", first="")
     if report.namespace is not None:
         yield from _namespace(report.namespace, report.coverages)
     for finding in report.findings:
@@ -45,16 +47,22 @@ def lines(report: Report, *, whole: bool) -> Iterator[Line]:
         yield from _without_findings(report)
 
 
+def _unlisted(report: Report) -> list[str]:
+    """The gaps in other kinds than Copyhold's. A user who may not list even those is told so already."""
+    gaps = {
+        "the targets of deleted parents, in the kinds that you cannot list": report.may_miss_data,
+        "whether roles or Applications need a step of the upgrade": report.may_miss_upgrade,
+    }
+    return [] if report.omissions else [text for text, is_gap in gaps.items() if is_gap]
+
+
 def _without_findings(report: Report) -> Iterator[Line]:
     unchecked = []
     if report.controller.health is Health.UNKNOWN:
         unchecked.append("whether the controller runs")
     if report.omissions:
         unchecked.append("the objects that you may not list")
-    elif report.may_miss_data:
-        unchecked.append("the targets of deleted parents, in the kinds that you cannot list")
-    if report.may_miss_upgrade and not report.omissions:
-        unchecked.append("whether roles or Applications need a step of the upgrade")
+    unchecked += _unlisted(report)
     if report.namespace is not None and report.namespace.gap:
         unchecked.append("which parents select the namespace")
     if unfinished := sum(each.is_open for each in report.coverages):

@@ -41,6 +41,7 @@ def test_partial_knowledge_is_not_reported_as_good_health():
     partial = replace(report(), omissions=[Omission(subject().kind, "")])
     assert text(partial)[-1] == "No findings, but not checked: the objects that you may not list."
     assert "not checked: whether roles or Applications" in text(replace(report(), may_miss_upgrade=True))[-1]
+    assert "Not checked: whether roles" in text(replace(report(subject(BROKEN)), may_miss_upgrade=True))[2]
 
 
 def test_a_cause_is_shown_whole_and_once_and_cannot_imitate_a_command():

@@ -3,11 +3,11 @@
 import pytest
 
 from apis.meta import GROUP
-from policy.apply.offer import OFFER
+from policy.apply.offer import OFFER, Offer, offer_binder, offer_template
 from policy.findings.collect import findings
 from policy.findings.upgrade import application_findings, role_findings
 from policy.kube.argocd import COMPARE_OPTIONS, TRACKING_ID
-from policy.rbac.generated import ENDS_WITH_PARENT, LABELS, MANAGED_BY
+from policy.rbac.generated import ENDS_WITH_PARENT, LABELS, MANAGED_BY, role_name
 from tests.support.policy.findings import NOW, READY, ago, subject
 
 GLOBAL, LOCAL = subject(READY, metadata={"namespace": ""}), subject(READY, kind="TenantResource")
@@ -28,17 +28,24 @@ APPLIED = {ENDS_WITH_PARENT: "true"}
         pytest.param({"namespace": "team"}, "", id="forged by a tenant"),
     ],
 )
-def test_only_an_earlier_root_binding_in_a_file_is_a_note(metadata, place):
+def test_only_an_earlier_main_binding_in_a_file_is_a_note(metadata, place):
     found = list(role_findings([GLOBAL, LOCAL], [{"metadata": {"name": ROOT, "labels": EARLIER} | metadata}]))
     assert [each.command for each in found] == ["copyhold rbac gtr/p"] * bool(place)
     assert all(place in each.remedy for each in found)
 
 
-def test_the_roles_of_a_namespaced_parent_concern_only_its_namespace_and_only_until_its_deletion():
-    root = {"metadata": {"name": "copyhold:tenantresource:home:p", "namespace": "home", "labels": EARLIER}}
+def test_the_roles_of_a_namespaced_parent_concern_only_their_namespaces_and_only_until_its_deletion():
+    root = {"metadata": {"name": "copyhold:tenantresource:home:p", "namespace": "second", "labels": EARLIER}}
     [note] = role_findings([GLOBAL, LOCAL], [root])
-    assert (note.command, note.concerns("home"), note.concerns("other")) == ("copyhold rbac tr/home/p", True, False)
+    assert (note.command, *map(note.concerns, ("home", "second", "other"))) == ("copyhold rbac tr/home/p", True, True, False)
     assert not list(role_findings([subject(kind="TenantResource", metadata={"deletionTimestamp": ago(1)})], [root]))
+
+
+def test_an_offer_gets_one_note_with_the_command_that_exports_all_its_objects():
+    offer = Offer("look", "a role", ("shop",))
+    parts = [offer_template(offer), offer_binder(offer)]
+    [note] = role_findings(parts, [{"metadata": {"name": role_name(each), "labels": EARLIER}} for each in parts])
+    assert note.command == "copyhold permit offer 'a role' --name look --export"
 
 
 @pytest.mark.parametrize(
