@@ -225,7 +225,7 @@ class Triggers:
         unplanned = state is not None and not state.is_fully_reconciled
         tenancies = (change.now, change.before) if running or unplanned else (change.now,)
         tenants = change.tenants_seen_by(scope, last, tenancies)
-        units_known = state is not None and (last.covered or running)
+        units_known = state is not None and (last.reconciled_generation or running)
         if tenants and (scope.home or not units_known):
             return None
         if running and not all(map(change.only_status, change.before.tenants.keys() & tenants)):

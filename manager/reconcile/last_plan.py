@@ -63,13 +63,13 @@ class LastPlan:
     identity: Identity | None = None
     wanted: Set[Key] = frozenset()
     instances: Mapping[str, RenderedInstance] = field(default_factory=dict)  # by unit
-    blocked: str = ""  # the message of the delete budget, while it blocks removals
+    budget_message: str = ""  # the message of the delete budget, while it blocks removals
     hints: ScopeHints = field(default_factory=ScopeHints)
     findings: Mapping[str, Sequence[Finding]] = field(default_factory=dict)  # by unit
-    unmatched: Mapping[Key, str] = field(default_factory=dict)  # the targets whose group may have changed to Orphan
+    unmatched: Mapping[Key, str] = field(default_factory=dict)  # the targets whose group may now orphan them, and why
     orphan_groups: str = ""  # the digest of the groups with Orphan, if all records are matched
-    covered: int = 0  # the generation of the last full reconcile; a partial reconcile requires it to be current
-    checked: int = 0  # the generation whose templates and conditions passed validation
+    reconciled_generation: int = 0  # the generation of the last full reconcile; a partial reconcile requires it to be current
+    validated_generation: int = 0  # the generation whose templates and conditions passed validation
 
     def all_problems(self) -> Iterator[UnitProblem]:
         """The problems of all units."""

@@ -205,7 +205,7 @@ async def _prepare(ctx: ReconcileContext, state: ParentState, hooks: Hooks, deni
     parent = state.parent
     plan_ctx = ctx.scheduler.plan_context(parent)
     intent = parent.intent()
-    if state.last_plan.checked != parent.generation:  # once for each generation, even if a later check fails
+    if state.last_plan.validated_generation != parent.generation:  # once for each generation, even if a later check fails
         await check_templates(plan_ctx, parent, intent)
         state.note_checked()
     if denial is not None:

@@ -143,7 +143,7 @@ class ParentState:
     @property
     def is_fully_reconciled(self) -> bool:
         """Whether a full reconcile of this generation has completed, so that single units can be reconciled."""
-        return self.last_plan.covered == self.parent.generation
+        return self.last_plan.reconciled_generation == self.parent.generation
 
     def is_gone(self, key: Key) -> bool:
         """Whether a target is pruned."""
@@ -156,15 +156,15 @@ class ParentState:
 
     def note_checked(self) -> None:
         """The templates and conditions of this generation are valid."""
-        self.last_plan = replace(self.last_plan, checked=self.parent.generation)
+        self.last_plan = replace(self.last_plan, validated_generation=self.parent.generation)
 
     def note_fully_reconciled(self) -> None:
         """All units of this generation are reconciled."""
-        self.last_plan = replace(self.last_plan, covered=self.parent.generation)
+        self.last_plan = replace(self.last_plan, reconciled_generation=self.parent.generation)
 
     def require_full_reconcile(self) -> None:
         """Reconcile no single unit until `note_fully_reconciled`."""
-        self.last_plan = replace(self.last_plan, covered=0)
+        self.last_plan = replace(self.last_plan, reconciled_generation=0)
 
     def note_interrupted(self) -> None:
         """A change of the parent has interrupted the reconcile."""
@@ -248,14 +248,16 @@ class ParentState:
     def accept_blocked(self, proposal: Proposal) -> None:
         """Accept the plan of a blocked parent, which renders nothing."""
         self.rollout = None
-        self.last_plan = replace(self.last_plan, problems={}, covered=0, blocked=proposal.prune_message, hints=ScopeHints())
+        self.last_plan = replace(
+            self.last_plan, problems={}, reconciled_generation=0, budget_message=proposal.prune_message, hints=ScopeHints()
+        )
         self.put_all(proposal.kept_records)
         self.put_removals(proposal.plan)
 
     def accept_budget(self, limited: LimitedPlan) -> None:
         """Record the verdict of the delete budget on all removals."""
         self.put_all(limited.records)
-        self.last_plan = replace(self.last_plan, blocked=limited.message)
+        self.last_plan = replace(self.last_plan, budget_message=limited.message)
 
     def use_saved_parent(self) -> None:
         """Continue with the response to the last save, so that the next reconcile sees it even if the watch lags."""

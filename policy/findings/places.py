@@ -9,7 +9,7 @@ from apis.problems import Blocked
 from apis.record import Record
 from policy.findings.finding import Places
 from policy.inventory.items import records_of
-from policy.inventory.writes import FAILED
+from policy.inventory.writes import MAX_FAILED_ITEMS
 from policy.removal.containers import NAMESPACE
 
 
@@ -39,7 +39,7 @@ class ListedTargets:
         """The namespaces of these targets and units. Without either, those of the whole parent."""
         if "" in units or not (failed or units):
             return self.everywhere()
-        complete = self.has_all or not failed or len(self.records) < FAILED
+        complete = self.has_all or not failed or len(self.records) < MAX_FAILED_ITEMS
         if (self._parent.object.get("spec") or {}).get("scope") != ScopeKind.TENANT:
             return Places(tuple(sorted({*namespaces_of(failed), *units})), complete)
         of_tenants = [record for record in self.records if record.unit in units]

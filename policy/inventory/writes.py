@@ -29,8 +29,8 @@ from policy.inventory.shards import Shard, encode
 from policy.inventory.values import Records
 from policy.record_index import RecordIndex
 
-FAILED = 50  # the maximum number of failed items that a status lists beside its shards
-OBJECT = 1_024 * 1_024  # bytes up to which items may fill a parent; etcd accepts 1.5 MiB, and users need room to edit
+MAX_FAILED_ITEMS = 50  # the maximum number of failed items that a status lists beside its shards
+MAX_PARENT_BYTES = 1_024 * 1_024  # bytes up to which items may fill a parent; etcd accepts 1.5 MiB, and users need room to edit
 
 
 @value_class
@@ -71,7 +71,7 @@ def plan_write(
     after: Records,
     *,
     inline: bool = True,
-    room: int = OBJECT,
+    room: int = MAX_PARENT_BYTES,
     any_count: bool = False,
     expected: int = 0,
     in_waves: bool = False,
@@ -149,6 +149,7 @@ def _encode_changed(
 
 
 def _index_status(stored: StoredInventory, count: int, failed: Records, room: int | None) -> Manifest:
+    """The status beside shards. It lists failed items in up to `room` bytes. With None, it has no `processedItems`."""
     listed = [{"name": name, "count": len(part.records), "digest": part.digest} for name, part in stored.parts.items()]
     status: Manifest = {"size": count, "records": {"count": count, "ready": count - len(failed), "shards": listed}}
     return status if room is None else status | {"processedItems": _failed_items(failed, room)}
@@ -157,7 +158,7 @@ def _index_status(stored: StoredInventory, count: int, failed: Records, room: in
 def _failed_items(records: Records, room: int) -> list[Manifest]:
     listed = (record for record in records.values() if ready_status(record) == "False" and not _is_unsent(record))
     ranked = ((record.reason == Reason.PROGRESSING, record.key) for record in listed)
-    items = status_items(records[key] for _, key in nsmallest(FAILED, ranked))
+    items = status_items(records[key] for _, key in nsmallest(MAX_FAILED_ITEMS, ranked))
     return [item for item, size in zip(items, accumulate(map(stored_size, items)), strict=True) if size <= room]
 
 

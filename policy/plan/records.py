@@ -72,8 +72,8 @@ def first_record(desired: Desired, *, account: str = "", pending: bool = False, 
     )
 
 
-def attributed(record: Record, desired: Desired) -> Record:
-    """The record of a target that is rendered, but not applied. Its former item would prune it."""
+def with_current_producer(record: Record, desired: Desired) -> Record:
+    """The record of a target that is rendered, but not applied. Without this update, its former item would prune it."""
     if not (record.item or desired.item or record.sharers or desired.sharers):
         return replace(record, group_id=desired.group_id)
     tenant = desired.tenant if record.unit in ("", SHARED) and desired.unit != SHARED else record.tenant
@@ -191,12 +191,12 @@ def _settle_unwanted(decision: Decision, owner: Owner) -> Record | None:
     if decision.reason in (Reason.ABSENT, Reason.REPLACED) or record is None:
         return None
     if decision.reason == Reason.UNRESOLVED:
-        if _never_created(record, reading := decision.item.condition):
+        if _never_created(record, read_problem := decision.item.condition):
             return None
         is_library = not owner.traits.in_controller
-        if isinstance(reading, Problem) and (is_library or owner.temporary):  # no other signal shows that the pruning waits
-            hint = f"; {DELETED_NAMESPACE}" if is_library and isinstance(reading, Forbidden) and record.ref.namespace else ""
-            return replace(record, ok=False, reason=reading.reason, message=_cut(f"{reading}{hint}"))
+        if isinstance(read_problem, Problem) and (is_library or owner.temporary):  # no other signal shows that the pruning waits
+            hint = f"; {DELETED_NAMESPACE}" if is_library and isinstance(read_problem, Forbidden) and record.ref.namespace else ""
+            return replace(record, ok=False, reason=read_problem.reason, message=_cut(f"{read_problem}{hint}"))
         return record
     waits = decision.reason in (Reason.TERMINATING, Reason.DELETING)
     if waits and (owner.blocks_namespace or decision.key in owner.blocks):
@@ -205,14 +205,14 @@ def _settle_unwanted(decision: Decision, owner: Owner) -> Record | None:
     return replace(failed(record, decision.reason, decision.message), ok=waits or postponed or decision.reason in KEPT)
 
 
-def _never_created(record: Record, reading: bool | Problem) -> bool:
+def _never_created(record: Record, read_problem: bool | Problem) -> bool:
     """Whether an unwanted target that cannot be looked up is known not to exist, so that its record can be dropped.
 
     A write with an unknown result may have created it, unless no request can even address its name or namespace.
     """
     if record.uid:
         return False
-    return not record.resource or isinstance(reading, Invalid) or (isinstance(reading, Problem) and not record.pending)
+    return not record.resource or isinstance(read_problem, Invalid) or (isinstance(read_problem, Problem) and not record.pending)
 
 
 def _settle_desired(decision: Decision, desired: Desired, owner: Owner) -> Record | None:
@@ -310,7 +310,11 @@ def _failed_record(decision: Decision, desired: Desired, owner: Owner, problem: 
     record = decision.item.record or first_record(desired)
     live = decision.item.live
     return replace(
-        failed(attributed(record, desired), _failure_reason(problem), _failure_message(problem, decision.item, desired, owner)),
+        failed(
+            with_current_producer(record, desired),
+            _failure_reason(problem),
+            _failure_message(problem, decision.item, desired, owner),
+        ),
         account=record.account or owner.account,
         pending=record.pending or (_adds_object(decision, owner) and _may_have_landed(problem)),
         seen=conflict_basis(desired, live, decision.item.transfer_from) if problem.reason in TRIED and live is not None else "",

@@ -15,7 +15,7 @@ from policy.plan.changes import is_replaced, withdrawal
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
 from policy.plan.for_each.item_edits import ItemDigest, is_item_secret
 from policy.plan.groups import CurrentGroups
-from policy.plan.records import attributed, first_record
+from policy.plan.records import first_record, with_current_producer
 from policy.record_index import RecordIndex
 from policy.rollout.advance import Unready
 from policy.rollout.progress import Progress
@@ -183,7 +183,7 @@ def pending_record(decision: Decision, owner: Owner, *, restored: bool) -> Recor
     missing = bool(record.uid) and (decision.verb, decision.reason) == (Verb.CREATE, Reason.MISSING)
     drifted = missing or _has_drifted(record, decision.item.live, owner)
     message = f"another client {'deleted' if missing else 'changed'} it, and the repair" if drifted else "the change"
-    record = attributed(record, desired)
+    record = with_current_producer(record, desired)
     return replace(
         record.orphaning() if desired.policy.deletion is Deletion.ORPHAN else record,
         change=_without_confirmation(record),

@@ -70,8 +70,8 @@ def version_test(version: str) -> Manifest:
     return {"op": "test", "path": "/metadata/resourceVersion", "value": version}
 
 
-def unpinned(operations: Sequence[Manifest], live: Live) -> list[Manifest]:
-    """The result of `pinned`, bound to any version of this object that its parents have not left."""
+def pinned_to_uid(operations: Sequence[Manifest], live: Live) -> list[Manifest]:
+    """Replace the test of the resourceVersion from `pinned` with tests of the UID and of the parents' labels."""
     # A patch of managedFields would bring back the entry of a parent that has left.
     labels = {pointer(("metadata", "labels", f"{PARENT_PREFIX}{hold.parent}")): hold.mark for hold in live.holdings}
     tests = [{"op": "test", "path": path, "value": value} for path, value in {"/metadata/uid": live.uid, **labels}.items()]
@@ -89,7 +89,7 @@ def field_set(paths: Iterable[Keys]) -> Manifest:
 
 
 def union(first: Manifest, second: Manifest) -> Manifest:
-    """The union of two field sets. A map that is a member of one stays a member if the other has its keys."""
+    """The union of two field sets. If one owns a map itself and the other owns keys in it, the key `.` keeps the map owned."""
     both = {key: union(first[key], second[key]) for key in first.keys() & second.keys()}
     members = {key: both[key] | {".": {}} for key in both if both[key] and not (first[key] and second[key])}
     return first | second | both | members

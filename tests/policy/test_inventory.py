@@ -21,7 +21,7 @@ from policy.inventory.items import records_of, status_items
 from policy.inventory.layout import INLINE, Layout, ShardBy, choose, index_of
 from policy.inventory.shards import decode, encode
 from policy.inventory.values import MESSAGE, cut
-from policy.inventory.writes import FAILED, StoredInventory, StoredShard, plan_write
+from policy.inventory.writes import MAX_FAILED_ITEMS, StoredInventory, StoredShard, plan_write
 
 UID = "6f1de4d2-0b3e-4c3a-9a53-0d8f6a4f0001"
 
@@ -198,7 +198,7 @@ def test_ten_thousand_targets_with_long_errors_fit_one_parent():
     )
     plan = plan_write(UID, StoredInventory(), records)
     assert len(orjson.dumps(plan.status)) < 300_000
-    assert len(plan.status["processedItems"]) == FAILED
+    assert len(plan.status["processedItems"]) == MAX_FAILED_ITEMS
     assert plan.status["records"]["count"] == 10_000
     assert max(len(shard.data) for shard in plan.puts) < 1_000_000
 

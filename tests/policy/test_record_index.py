@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from apis.meta import Key
 from apis.reasons import Reason
 from policy.inventory.layout import Layout, shard_order
-from policy.inventory.writes import OBJECT, StoredInventory, plan_update, plan_write
+from policy.inventory.writes import MAX_PARENT_BYTES, StoredInventory, plan_update, plan_write
 from policy.record_index import UNJUDGED_NOTE, RecordIndex
 from tests.support.build import record, want
 
@@ -57,7 +57,7 @@ def test_incremental_update_writes_the_same_as_a_full_comparison(changes) -> Non
         for each in changes:
             change(records, *each)
             plain = plan_write("uid", stored, records)
-            updates.append(plan_update("uid", stored, records, records.drain(), inline=True, room=OBJECT))
+            updates.append(plan_update("uid", stored, records, records.drain(), inline=True, room=MAX_PARENT_BYTES))
             assert updates[-1] == (plain if plain.stored.layout == stored.layout else None)
             stored = plain.stored
     assert any(updates)

@@ -26,7 +26,7 @@ from policy.plan.writing.write_options import (
     without_former_controller,
 )
 from policy.ssa.agreement import as_stored, without_managers
-from policy.ssa.entries import entries_of, entries_patch, pinned, unpinned
+from policy.ssa.entries import entries_of, entries_patch, pinned, pinned_to_uid
 from policy.ssa.merge_lists import Lists, lists_in
 from policy.ssa.origin import forgeable_annotations
 from policy.ssa.ownership import Live, field_manager, observe, pointer, without_finalizer
@@ -150,7 +150,7 @@ async def patch(cluster: Cluster, owner: Owner, decision: Decision, operations: 
     if not operations:
         return None
     if decision.pins_only_uid and decision.item.live is not None:
-        operations = unpinned(operations, decision.item.live)
+        operations = pinned_to_uid(operations, decision.item.live)
     key = decision.key
     actor = actor_for(owner, decision)
     proof = proof_for(owner)

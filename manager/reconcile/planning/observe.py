@@ -68,9 +68,9 @@ async def observe_records(
     live_reader = _live_reader(plan_ctx, parent, actor)
     if parent.traits.temporary:  # `copyhold rbac` needs the template, which may be deleted
         live_reader = replace(live_reader, argument="")
-    wanted = [record for key, record in records.items() if request.only is None or key in request.only]
+    requested = [record for key, record in records.items() if request.only is None or key in request.only]
     items = await gathered(
-        _unrendered_item(plan_ctx, live_reader, parent, record, is_unwanted=True, request=request) for record in wanted
+        _unrendered_item(plan_ctx, live_reader, parent, record, is_unwanted=True, request=request) for record in requested
     )
     return [await target_hooks_of(parent).with_succession(plan_ctx, parent, item, request.now) for item in items]
 
@@ -219,7 +219,7 @@ async def _item(
         item = await _compared(live_reader, item, target, with_edits)
     if not item.managed_by or live is None or live.held_by(parent.manager) is not None:
         return item
-    if target.is_own_item:  # as a creator, the parent would take the item for its own output, and drop it again
+    if target.is_own_item:  # if the parent counted as the creator of its `forEach` object, its query would exclude that object
         return item
     transfer_from = item.transfer_from if parent.traits.has_groups else ()  # an instance adopts the object of any other parent
     creator = await live_reader.creator(target, possibly_joinable(item), transfer_from)
@@ -245,6 +245,7 @@ async def _unrendered_item(
         try:
             live = await live_reader.live(resource_of(record), record.key, record, fresh=record.key in request.fresh)
         except Problem as problem:
+            # A failed read postpones the removal, unless the kind is unknown.
             is_unwanted = is_unwanted and problem.reason == Reason.KIND_UNKNOWN
             read_problem = await live_reader.explain(problem)
     peers = tuple(map(Peer, live_reader.other_parents(live, parent.manager)))

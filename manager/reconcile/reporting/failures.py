@@ -64,13 +64,14 @@ def _without_unconfirmed(records: Iterable[Record]) -> list[Record]:
 def _of_confirmations(facts: StatusInput) -> Iterator[Failure]:
     """The deletions that wait for a confirmation. The remedy names no way to confirm, because each client has its own."""
     records = indexed(facts.records)
-    budget = [remedy_of(message) for reason, message in facts.warnings if reason == Reason.PRUNE_BLOCKED]
+    # The delete budget's own remedy is removed from the cause, because the remedy below replaces it.
+    to_strip = [remedy_of(message) for reason, message in facts.warnings if reason == Reason.PRUNE_BLOCKED]
     for reason, noun, remedy in (
         (Reason.CONFIRMATION_PENDING, "deletion", f"confirm it, and lose any data in the targets; {how_to_keep(facts.parent)}"),
         (Reason.RECREATE_BLOCKED, "replacement", "revert the change, or confirm it, and lose any data in the targets"),
         (Reason.PRUNE_BLOCKED, "removal", "review the removals, and then confirm them or revert the change"),
     ):
-        waiting = of_targets(f"The {noun} of {{}} needs a confirmation", records.with_reason(reason), budget)
+        waiting = of_targets(f"The {noun} of {{}} needs a confirmation", records.with_reason(reason), to_strip)
         yield from (each._replace(remedy=remedy) for each in waiting)
 
 

@@ -82,7 +82,7 @@ def _warnings(ctx: ReconcileContext, state: ParentState) -> tuple[tuple[Reason, 
     """The additional conditions that warn without failing the parent."""
     # If the last plan could not decide about the blocked targets, only their records have the message.
     blocked = next(state.records.with_reason(Reason.PRUNE_BLOCKED), None)
-    found = [(Reason.PRUNE_BLOCKED, state.last_plan.blocked or blocked.message)] if blocked else []
+    found = [(Reason.PRUNE_BLOCKED, state.last_plan.budget_message or blocked.message)] if blocked else []
     if state.revocations:
         found.append((Reason.REVOCATION_PENDING, describe_revocations(state.revocations)))
     if left_out := state.last_plan.hints.left_out:

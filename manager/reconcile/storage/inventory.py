@@ -29,7 +29,7 @@ from policy.inventory.layout import FULL, Layout, index_of
 from policy.inventory.shards import Shard, decode
 from policy.inventory.values import Records, unreadable
 from policy.inventory.writes import (
-    OBJECT,
+    MAX_PARENT_BYTES,
     StoredInventory,
     StoredShard,
     WritePlan,
@@ -63,7 +63,7 @@ class Inventory:
         self.expected = 0  # how many records a running fan-out will have
         self.records: dict[Key, Record] = {}
         self.failure: Problem | None = None  # why the last write failed
-        self._byte_limit = OBJECT  # bytes up to which items may fill the parent
+        self._byte_limit = MAX_PARENT_BYTES  # bytes up to which items may fill the parent
         self._cluster = cluster
         self._parent = parent  # its latest known version
         self._record_resource = record

@@ -47,7 +47,7 @@ BUILT_IN = frozenset({"kube-system", "kube-public", "kube-node-lease"})
 class ScopeHints:
     """Hints about the namespaces that the scope and the namespace filters of a parent do not select."""
 
-    unmatched: tuple[str, ...] = ()  # any change of a namespace or a Tenant can change these
+    unmatched: tuple[str, ...] = ()  # why the scope or a filter selects nothing; each namespace and Tenant can change that
     left_out: tuple[str, ...] = ()  # the reserved namespaces that a group selects and does not serve
     unexpected: tuple[str, ...] = ()  # the same, without those that every parent for all namespaces leaves out
 
@@ -63,21 +63,21 @@ def scope_hints(
     if intent.family is not Family.NATIVE or kind == ScopeKind.NONE:
         return ScopeHints()
 
-    unclear = (UNCLEAR,) if tenancy.unclear and kind in WITH_TENANTS else ()
-    unclear = (tenancy.unknown,) if tenancy.unknown else unclear
+    tenancy_hints = (UNCLEAR,) if tenancy.unclear and kind in WITH_TENANTS else ()
+    tenancy_hints = (tenancy.unknown,) if tenancy.unknown else tenancy_hints
     if kind in WITH_TENANTS and not selection.tenants:
-        return ScopeHints((*unclear, _no_tenant(intent, tenancy) + _capsule_remedy(tenancy)))
+        return ScopeHints((*tenancy_hints, _no_tenant(intent, tenancy) + _capsule_remedy(tenancy)))
     if kind == ScopeKind.TENANT:
-        return ScopeHints(unclear)
+        return ScopeHints(tenancy_hints)
 
     scope = _Scope(intent, tenancy, selection, reserved)
     if not selection.units and not scope.reserved_in_scope and not intent.scope.home:
         empty = f"the selected Tenants have no namespaces ({_format_names(selection.tenants)}): {_tenant_remedy(intent, tenancy)}"
-        return ScopeHints((*unclear, empty if selection.tenants else "no namespace exists: create one"))
+        return ScopeHints((*tenancy_hints, empty if selection.tenants else "no namespace exists: create one"))
 
     groups = intent.groups
     return ScopeHints(
-        (*unclear, *_merge_hints(scope.unmatched(group, likely) for group in groups)),
+        (*tenancy_hints, *_merge_hints(scope.unmatched(group, likely) for group in groups)),
         _merge_hints(scope.left_out(group) for group in groups),
         _merge_hints(scope.left_out(group, expected=scope.expected(group)) for group in groups),
     )
@@ -127,7 +127,7 @@ class _Scope:
         self._intent = intent
         self._tenancy = tenancy
         self._selection = selection
-        self._reserved = reserved
+        self._copyhold_namespaces = reserved
         self.reserved_in_scope = [name for name in tenancy.reserved(reserved) if in_scope(intent, tenancy, name)]
 
     def unmatched(self, group: Group, likely: Iterable[str]) -> Iterator[str]:
@@ -174,7 +174,7 @@ class _Scope:
         selects_explicitly = selects_by_name or (selector is not None and not selector.matches({}))
         if selects_explicitly or self._intent.scope.kind == ScopeKind.NAMESPACE:
             return frozenset()
-        return BUILT_IN.union(self._reserved, filter(self._tenancy.preset_reserves, self.reserved_in_scope))
+        return BUILT_IN.union(self._copyhold_namespaces, filter(self._tenancy.preset_reserves, self.reserved_in_scope))
 
     def left_out(self, group: Group, expected: frozenset[str] = frozenset()) -> Iterator[str]:
         """The reserved namespaces that the group matches and does not serve, except for the expected ones."""
@@ -187,7 +187,7 @@ class _Scope:
             yield f"left out {_format_names(left)}: a TenantResource never serves reserved namespaces; {remedy}"
             return
 
-        if system := [name for name in left if name not in self._reserved]:
+        if system := [name for name in left if name not in self._copyhold_namespaces]:
             listing = group.namespace_names is not None and group.namespace_names.include
             others = "" if listing else ', beside "*" for the other namespaces'  # or their targets would be pruned
             which = "is reserved" if any(map(tenancy.preset_reserves, system)) else f"starts with {SYSTEM_PREFIX}"
@@ -195,9 +195,9 @@ class _Scope:
                 f"left out {_format_names(system)}: to serve a namespace that {which}, "
                 f"list its exact name in namespaceNames.include{others}"
             )
-        if ACCOUNTS_NAMESPACE in self._reserved.intersection(left):
+        if ACCOUNTS_NAMESPACE in self._copyhold_namespaces.intersection(left):
             yield f"left out {ACCOUNTS_NAMESPACE}: it is reserved for the platform's ServiceAccounts"
-        if own := [name for name in left if name in self._reserved - {ACCOUNTS_NAMESPACE}]:
+        if own := [name for name in left if name in self._copyhold_namespaces - {ACCOUNTS_NAMESPACE}]:
             how = (
                 "list it in namespaceNames.exclude, and to write there, use another parent with scope None and metadata.namespace"
             )

@@ -41,7 +41,9 @@ def reconciled(there, one, stray: str = "") -> dict:
         there.parent_state(one, *records)
         return {}
     hints = scope_hints(intent, world, selection, frozenset())
-    there.parent_state(one, *records, units=frozenset(selection.units), tenants=selection.tenants, hints=hints, covered=1)
+    there.parent_state(
+        one, *records, units=frozenset(selection.units), tenants=selection.tenants, hints=hints, reconciled_generation=1
+    )
     inputs = {
         key: (world.tenants.get(unit.tenant), world.namespaces.get(unit.namespace)) for key, unit in selection.units.items()
     }

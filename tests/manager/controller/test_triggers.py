@@ -144,7 +144,7 @@ async def test_leaving_namespace_queues_only_its_unit() -> None:
             one,
             record(want(namespace="solar-prod", unit="solar-prod")),
             units=frozenset({"solar-dev", "solar-prod"}),
-            covered=1,
+            reconciled_generation=1,
             wanted=frozenset({want(namespace="solar-prod").key}),
         )
     there.places(spaces={"solar-prod": space("solar-prod")})
@@ -419,7 +419,7 @@ async def test_the_status_of_a_capsule_tenant_queues_only_its_namespaces() -> No
     there, solar = scene(one := selecting("one")), tenant("solar")
     there.state.tenant_source = TenantSource.CAPSULE
     there.places(spaces={"a": as_member(space("a", labels={capsule.TENANT_LABEL: "solar"}), solar)}, tenants={"solar": solar})
-    there.parent_state(one, covered=1)
+    there.parent_state(one, reconciled_generation=1)
     await there.queue.take()
     there.places(tenants={"solar": solar | {"status": {"size": 1}}})
     there.queue.done("one")

@@ -20,7 +20,7 @@ from policy.plan.producers.doubt import Failures
 from policy.plan.producers.failed_items import FailedItems
 from policy.plan.producers.recorded import Producer, listed_producers
 from policy.plan.producers.sharers import narrowed
-from policy.plan.records import attributed
+from policy.plan.records import with_current_producer
 from policy.record_index import RecordIndex
 from policy.tenancy import Unit, tenancy
 from tests.support.build import record, want
@@ -56,7 +56,7 @@ def after(stored, working="", failing="", *, unplanned=None, target=SECRET, scop
     ]
     rendering.desired, _ = distinct(without_rivals(rendering.unmerged, records, intent, rendering.failed_items)[0])
     [desired] = with_sharers(rendering, intent, WORLD, records, is_unplanned=unplanned and unplanned.__contains__).values()
-    return attributed(record(desired, generated=desired.generated, scope=desired.scope), desired)
+    return with_current_producer(record(desired, generated=desired.generated, scope=desired.scope), desired)
 
 
 def assert_listed(stored, text):
@@ -189,13 +189,13 @@ def test_both_forms_of_the_inventory_store_the_list():
 
 @pytest.mark.parametrize(("before", "recorded"), [("a b", "wind"), ("a/x", "solar")])
 def test_a_shared_target_that_cannot_be_applied_gets_the_tenant_of_its_last_unit(before, recorded):
-    stored = attributed(after(None, before), replace(SECRET, unit="wind", tenant="wind"))
+    stored = with_current_producer(after(None, before), replace(SECRET, unit="wind", tenant="wind"))
     assert (stored.unit, stored.tenant, stored.sharers) == ("wind", recorded, "")
 
 
 def test_a_target_of_scope_none_that_cannot_be_applied_gets_its_new_scope_and_tenant():
     desired = replace(SECRET, scope="Tenant", unit="wind", tenant="wind")
-    stored = attributed(after(None, "/x", scope=ScopeKind.NONE), desired)
+    stored = with_current_producer(after(None, "/x", scope=ScopeKind.NONE), desired)
     assert (stored.scope, stored.unit, stored.tenant) == ("Tenant", "wind", "wind")
 
 

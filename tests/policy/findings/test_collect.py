@@ -4,7 +4,7 @@ import pytest
 
 from policy.findings.collect import findings
 from policy.findings.finding import Action
-from policy.inventory.writes import FAILED
+from policy.inventory.writes import MAX_FAILED_ITEMS
 from tests.support.policy.findings import BROKEN, CASES, NOW, READY, items, permit, subject
 
 
@@ -68,7 +68,7 @@ def test_the_most_urgent_finding_is_first_and_then_the_oldest():
     assert [each.subject for each in findings(reversed(ordered), NOW)] == ordered
 
 
-MANY = {f"n{number}": "Foreign" for number in range(FAILED)}
+MANY = {f"n{number}": "Foreign" for number in range(MAX_FAILED_ITEMS)}
 
 
 @pytest.mark.parametrize(
