@@ -9,6 +9,7 @@ import click
 import pytest
 
 from manager.cli.commands import main
+from manager.client.install.uninstall import RETENTION_REMEDY
 from tests.docs.console import CLUSTER, Step, Terminal, sections, shows, steps
 from tests.docs.pages import DOCS, PAGES, ROOT, Block, blocks
 from tests.support.docs.commands import environment, follow
@@ -68,6 +69,12 @@ def test_the_commands_and_flags_in_blocks_that_do_not_run_exist() -> None:
     ]
     assert lines
     assert {line: unknown for line in lines if (unknown := _unknown(main, shlex.split(line, comments=True)))} == {}
+
+
+def test_no_export_of_permits_overwrites_an_archive() -> None:
+    """An archive is the only copy of the permits that Copyhold has deleted. The pages include the help of each command."""
+    texts = [RETENTION_REMEDY, *(page.read_text() for page in PAGES)]
+    assert {found for text in texts for found in re.findall(r"permit export [^`|>\n]*(>+)", text)} == {">>"}
 
 
 def _unknown(command: click.Command, words: list[str]) -> list[str]:

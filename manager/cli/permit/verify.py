@@ -94,7 +94,7 @@ def export(access: Access, name: str | None, keys_namespace: str, everywhere: bo
 
     \b
     Example:
-      copyhold permit export -A --since 30d > archive.jsonl
+      copyhold permit export -A --since 30d >> archive.jsonl
     """
     from apis.copyhold.duration import extended_seconds
     from manager.client.permits import client

@@ -57,7 +57,7 @@ MAX_CONCURRENT_RELEASES = 16
 """The number of targets that are unlocked concurrently."""
 
 RETENTION_REMEDY = (
-    "save the permits with `copyhold permit export -A > permits.jsonl`, "
+    "save the permits with `copyhold permit export -A >> permits.jsonl`, "
     "and then run `copyhold uninstall --keep --stop copyhold`, which deletes the permits and their audit trails; "
     "with Helm, repeat the uninstall after that"
 )

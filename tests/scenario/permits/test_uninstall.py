@@ -43,7 +43,7 @@ def test_remove_deletes_nothing_while_a_permit_is_retained_and_its_remedy_remove
     assert (result := CliRunner().invoke(main, [*expire[1:], config])).exit_code == 0, result.output
     subprocess.run([kubectl, *delete[1:], config], check=True, capture_output=True, timeout=scaled(60))
     assert "Checked: 1 permit" in CliRunner().invoke(main, [*status[1:], config]).stdout
-    saved = CliRunner().invoke(main, [*export[1 : export.index(">")], config]).stdout
+    saved = CliRunner().invoke(main, [*export[1 : export.index(">>")], config]).stdout
     assert (permit["metadata"]["uid"] in saved, "Expired" in saved) == (True, True)
     with ThreadPoolExecutor() as pool:
         run = pool.submit(uninstalled, administrator(place), *keep[2:], "--yes")
