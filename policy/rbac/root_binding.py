@@ -101,19 +101,24 @@ def _lists_roles(root: Manifest) -> bool:
 
 def lists_prune_role(root: Manifest) -> bool:
     """Whether the output for a cluster-scoped parent or template has a prune role."""
-    return f"/{PRUNE}" in text_at(root, "metadata", "annotations", ROLE_LIST)
+    return any(suffix.startswith(PRUNE) for _, suffix in _listed(root, ROLE_LIST))
 
 
 def prunes_by_namespace(root: Manifest) -> bool:
     """Whether that output binds a prune role in a namespace, which it never does with `--scope cluster`."""
-    entries = (entry.partition("/") for entry in text_at(root, "metadata", "annotations", ROLE_LIST).split(","))
-    return any(namespace and suffix.startswith(PRUNE) for namespace, _, suffix in entries)
+    return any(namespace and suffix.startswith(PRUNE) for namespace, suffix in _listed(root, ROLE_LIST))
 
 
 def listed_namespaces(root: Manifest) -> set[str]:
     """The namespaces in which a root binding that `has_list` has recorded objects."""
-    text = text_at(root, "metadata", "annotations", ROLE_LIST if _lists_roles(root) else ROLE_NAMESPACES)
-    return {entry.partition("/")[0] for entry in text.split(",")} - {""}
+    return {namespace for namespace, _ in _listed(root, ROLE_LIST if _lists_roles(root) else ROLE_NAMESPACES)} - {""}
+
+
+def _listed(root: Manifest, annotation: str) -> Iterator[tuple[str, str]]:
+    """The namespace and the suffix of each entry in a list. Either can be empty."""
+    for entry in text_at(root, "metadata", "annotations", annotation).split(","):
+        namespace, _, suffix = entry.partition("/")
+        yield namespace, suffix
 
 
 def root_binding(key: Key) -> Key:
@@ -170,8 +175,8 @@ def named_prune_role(main: Key, roles: Roles) -> str:
 def current_prune_bindings(root: Key, namespaces: Collection[str], roles: Roles) -> Iterator[Key]:
     """The bindings of the prune roles in these namespaces that are neither replaced nor deleted. "" stands for the cluster."""
     if _exists(root, roles) and _lists_roles(roles[root]):
-        entries = (entry.partition("/") for entry in text_at(roles[root], "metadata", "annotations", ROLE_LIST).split(","))
-        named = [_binding_in(namespace, f"{root.name}:{suffix}") for namespace, _, suffix in entries if namespace in namespaces]
+        entries = _listed(roles[root], ROLE_LIST)
+        named = [_binding_in(namespace, f"{root.name}:{suffix}") for namespace, suffix in entries if namespace in namespaces]
     else:
         named = [_binding_in(namespace, named_prune_role(_binding_in(namespace, root.name), roles)) for namespace in namespaces]
     return (key for key in named if is_prune_role(key) and _exists(key, roles) and not is_replaced(key, roles))
