@@ -20,6 +20,11 @@ EVERY_UNIT = ""
 """Among the units that read a source, in `LastPlan.sources`: a change of the source concerns all units of the parent."""
 
 
+def read_by_every_unit(sources: Iterable[Source]) -> dict[Source, frozenset[str]]:
+    """The entries of `LastPlan.sources` for sources that concern all units."""
+    return dict.fromkeys(sources, frozenset({EVERY_UNIT}))
+
+
 T = TypeVar("T")
 
 

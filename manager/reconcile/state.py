@@ -11,7 +11,7 @@ from apis.meta import Key, Manifest
 from apis.reasons import Reason
 from apis.record import SHARED, Record
 from apis.values import value_class
-from manager.reconcile.last_plan import EVERY_UNIT, AllExcept, LastPlan
+from manager.reconcile.last_plan import AllExcept, LastPlan, read_by_every_unit
 from manager.reconcile.planning.planner import Proposal
 from manager.reconcile.rendering.sources import Source
 from manager.reconcile.retries import Retries
@@ -212,13 +212,11 @@ class ParentState:
 
     def set_sources(self, sources: Iterable[Source]) -> None:
         """Only these sources trigger the parent."""
-        self.last_plan = replace(self.last_plan, sources=dict.fromkeys(sources, frozenset({EVERY_UNIT})))
+        self.last_plan = replace(self.last_plan, sources=read_by_every_unit(sources))
 
     def add_sources(self, sources: Iterable[Source]) -> None:
         """These sources trigger all units too."""
-        self.last_plan = replace(
-            self.last_plan, sources={**self.last_plan.sources, **dict.fromkeys(sources, frozenset({EVERY_UNIT}))}
-        )
+        self.last_plan = replace(self.last_plan, sources={**self.last_plan.sources, **read_by_every_unit(sources)})
 
     def begin_batches(self) -> None:
         """Forget the sources and the unwanted targets, which the batches of a full reconcile find again."""
