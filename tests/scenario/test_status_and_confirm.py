@@ -233,6 +233,12 @@ def test_a_watch_prints_each_change_until_it_is_interrupted(stage, user, tmp_pat
     assert process.returncode == 0
 
 
+def define_applications(stage):
+    crd = definition("Application", {"type": "object", "x-kubernetes-preserve-unknown-fields": True}, subresources={})
+    crd["metadata"]["name"], crd["spec"]["group"] = "applications.argoproj.io", "argoproj.io"
+    define(stage.api, crd)
+
+
 def test_old_roles_in_another_namespace_of_the_tenant_are_a_note_or_a_named_gap(stage, user, tmp_path):
     tenant = stage.tenant()
     home, other = stage.namespace("team", tenant), stage.namespace("other", tenant)
@@ -256,14 +262,18 @@ def test_old_roles_in_another_namespace_of_the_tenant_are_a_note_or_a_named_gap(
         seen = json.loads(member.run(f"status {arguments} -o json", None))
         assert (seen["findings"], seen["upgradeChecked"]) == ([], False), arguments
 
+    define_applications(stage)
+    stage.api.merge_patch(parent, {"metadata": {"annotations": {TRACKING_ID: "tenants:p"}}}).expect(200)
+    stage.grant(auditor := stage.service_account("auditor"), [rule])
+    seen = json.loads(User(kubeconfig_of(stage, tmp_path, auditor.name)).run(f"status tr/{home}/{name} -o json", None))
+    assert ([each["namespacesComplete"] for each in seen["findings"]], seen["upgradeChecked"]) == ([True], False)
+
 
 @pytest.mark.e2e
 def test_an_application_of_argo_cd_is_a_note_until_it_includes_mutations(stage, user):
     stage.manager(patience=0)
     parent = once(stage, "p", group(config_map("c", namespace=stage.home)))
-    crd = definition("Application", {"type": "object", "x-kubernetes-preserve-unknown-fields": True}, subresources={})
-    crd["metadata"]["name"], crd["spec"]["group"] = "applications.argoproj.io", "argoproj.io"
-    define(stage.api, crd)
+    define_applications(stage)
     synced = {"group": GROUP, "kind": parent["kind"], "name": parent["metadata"]["name"]}
     application = ref("argoproj.io/v1", "Application", "tenants", stage.home)
     stage.create(application | {"spec": {}, "status": {"resources": [synced]}})

@@ -99,8 +99,8 @@ def report_of(
     omitted = (each for each in sources if each.listing is None or (each.namespace and not each.name))
     omissions = [Omission(source.kind, source.namespace) for source in omitted]
     searched, is_complete = left.data.namespace, not left.data.failures
-    old_roles = role_findings(subjects, upgrade.bindings, is_complete=upgrade.is_complete)
-    steps = (*old_roles, *application_findings(subjects, upgrade.applications))
+    old_roles = role_findings(subjects, upgrade.bindings.objects, is_complete=upgrade.bindings.is_complete)
+    steps = (*old_roles, *application_findings(subjects, upgrade.applications.objects))
     others = (
         *left_findings(left.data.objects, searched, is_complete=is_complete),
         *abandoned_findings(left.locked, searched, left.own, is_administrator=left.is_administrator, is_complete=is_complete),
