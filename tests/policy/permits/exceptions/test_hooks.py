@@ -1,5 +1,8 @@
 """What a permit and a parent notice of each other during an exception."""
 
+from dataclasses import replace
+from datetime import UTC, datetime
+
 import pytest
 
 from apis.copyhold.resourcepermit import KIND
@@ -7,8 +10,9 @@ from apis.kind import Parent
 from apis.meta import Key
 from policy.permits.exceptions.parent import ParentSide
 from policy.permits.exceptions.permit import PermitSide
+from policy.plan.exception_hooks import with_overrides
 from tests.policy.permits.exceptions.objects import applied, data, entry, owned, permit, plain
-from tests.support.build import OWNER
+from tests.support.build import OTHER, OWNER, hold, item, live, parent, want
 
 
 @pytest.mark.parametrize(("phase", "keys"), [("Active", []), ("Expired", [Key("", "ConfigMap", "shop", "a")])])
@@ -24,3 +28,11 @@ def test_a_release_checks_the_end_of_a_permit_only_if_that_now_removes_a_field(o
     found = owned(applied(before, data(a="2")), entry(permit().manager, "a"))
     patch = ParentSide().before_release(OWNER, found)
     assert (bool(patch.operations), bool(patch.end)) == (True, needs_check)
+
+
+@pytest.mark.parametrize("protects", [True, False])
+def test_a_forcing_permit_protects_what_a_deleted_parent_has_protected(protects):
+    forcing = item(want(force=True, protect=False), live(replace(hold(OTHER), protects=protects)))
+    of_platform = parent(kind=KIND.kind, namespace="shop", spec={"template": {"kind": "GlobalResourcePermitTemplate"}})
+    result = with_overrides(forcing, of_platform, lambda _uid: None, datetime(2026, 1, 1, tzinfo=UTC))
+    assert result.desired.policy.protect is protects
