@@ -15,10 +15,12 @@ from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.actions.removing import orphan, remove
 from manager.reconcile.applying.executor import ACTIONS
 from manager.reconcile.applying.writing import _resolve_rejection
+from manager.reconcile.planning.live import resource_of
 from policy.plan.decide import Decision, Verb
 from policy.plan.ownership.peers import Proof
 from policy.ssa.ownership import observe
 from policy.ssa.payload import payload
+from tests.policy.permits.exceptions import objects
 from tests.support.build import INSTANCE, ME, OTHER, OWNER, hold, item, parent, record, want
 from tests.support.pruning import ACCOUNT, CONTROLLER, ENDED, MAP, NOW, TERMINATING, Scene, permit
 
@@ -278,6 +280,16 @@ async def test_a_release_leaves_permanent_content_to_a_parent_that_has_recorded_
     await release(options, OWNER, Decision(shared, Verb.RELEASE, Reason.HELD_BY_ANOTHER))
     fields = {entry["manager"]: entry["fieldsV1"] for entry in scene.read(MAP)["metadata"]["managedFields"]}
     assert ("f:data" in fields[other.manager]) is inherits
+
+
+async def test_a_release_removes_the_parent_from_the_record_of_a_permit_and_continues(scene):
+    before = objects.plain(objects.data(a="1"), objects.entry(OWNER.manager, "a"), objects.entry("helm", "a"))
+    overridden = objects.owned(objects.applied(before, objects.data(a="2")), objects.entry(objects.permit().manager, "a"))
+    planned = scene.cluster.put(resource_of(MAP), overridden)
+    assert ME in planned["metadata"]["annotations"][OVERRIDDEN_PREFIX + "p"]
+    outcome = await perform(scene, release, planned)
+    assert (outcome.record, scene.cluster.sent[-1]) == (None, ("apply", ACCOUNT, ME))
+    assert ME not in scene.read(MAP)["metadata"]["annotations"][OVERRIDDEN_PREFIX + "p"]
 
 
 def restored(scene):
