@@ -71,10 +71,11 @@ def test_the_commands_and_flags_in_blocks_that_do_not_run_exist() -> None:
     assert {line: unknown for line in lines if (unknown := _unknown(main, shlex.split(line, comments=True)))} == {}
 
 
-def test_no_export_of_permits_overwrites_an_archive() -> None:
-    """An archive is the only copy of the permits that Copyhold has deleted. The pages include the help of each command."""
+def test_no_export_of_permits_or_keys_overwrites_an_archive() -> None:
+    """An archive is the only copy of deleted permits and replaced keys. The pages include the help of each command."""
     texts = [RETENTION_REMEDY, *(page.read_text() for page in PAGES)]
-    assert {found for text in texts for found in re.findall(r"permit export [^`|>\n]*(>+)", text)} == {">>"}
+    saving = re.compile(r"(?:permit export|get configmap copyhold-permit-keys) [^`|>\n]*(>+)")
+    assert {found for text in texts for found in saving.findall(text)} == {">>"}
 
 
 def _unknown(command: click.Command, words: list[str]) -> list[str]:

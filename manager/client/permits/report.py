@@ -15,7 +15,10 @@ RETENTION = (
     "Permits past their keepFor are deleted, and are missing unless you read them from an export. "
     "Without keepFor or a default for it, a permit is deleted when it ends."
 )
-UNKNOWN_KEY = "an unknown key signed it: if the keys were replaced, run `copyhold permit report --keys REPLACED --keys CURRENT`"
+UNKNOWN_KEY = (
+    "an unknown key signed it: "
+    "if the keys were replaced, pass both sets to `copyhold permit report`: --keys REPLACED --keys CURRENT"
+)
 OTHER_NAMESPACES = (
     "Access from the permits of other namespaces is missing, because you may not list them across the cluster. "
     "Ask for a ClusterRoleBinding to copyhold-auditor."

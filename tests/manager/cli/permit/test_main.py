@@ -471,6 +471,15 @@ def test_a_permit_is_verified_in_the_cluster(opened: Open, tmp_path: Path) -> No
     assert call("verify", "incident-1042", "--keys", str(tmp_path / "keys.yaml")).exit_code == 0
 
 
+@pytest.mark.parametrize("start", ["", "---\n"])
+def test_a_file_of_appended_keys_still_has_the_first_ones(opened: Open, tmp_path: Path, start: str) -> None:
+    """The guide to audits appends the ConfigMap after a separator. If kubectl fails, that document is empty."""
+    opened(active())
+    later = keys() | {"data": {"current": "later", "later": keys()["data"][keys()["data"]["current"]]}}
+    (tmp_path / "keys.yaml").write_text(f"{start}{yaml.safe_dump(keys())}---\n---\n{yaml.safe_dump(later)}---\n")
+    assert call("verify", "incident-1042", "--keys", str(tmp_path / "keys.yaml")).exit_code == 0
+
+
 def altered(change: Callable[[Manifest], object]) -> Manifest:
     """The permit after a forged change."""
     one = copy.deepcopy(active())
