@@ -23,7 +23,9 @@ each = pytest.mark.parametrize("context", list(contexts()), ids=lambda context: 
 
 @each
 def test_a_command_has_examples_that_parse(context: click.Context) -> None:
-    examples = re.findall(r"^ +(?:.*[|(] ?)?(copyhold [^\n|)]*?)(?: > \S+| \|.*|\))?$", context.command.help or "", re.MULTILINE)
+    examples = re.findall(
+        r"^ +(?:.*[|(] ?)?(copyhold [^\n|)]*?)(?: >>? \S+| \|.*|\))?$", context.command.help or "", re.MULTILINE
+    )
     assert any(example.startswith(context.command_path) for example in examples)
     for example in examples:
         command, words = main, shlex.split(example)[1:]
