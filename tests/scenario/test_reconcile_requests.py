@@ -46,13 +46,14 @@ def test_a_request_reads_current_sources_and_rewrites_nothing_else(stage):
 def test_a_request_waits_for_a_lagging_watch(stage, monkeypatch, kind):
     monkeypatch.setattr(current_tenancy, "PAUSES", (0.0,))
     lagging = set()
-    it = Edits(stage, lambda inner: LaggingWatches(inner, lambda resource, _: resource.kind in lagging))
+    it = Edits(stage, lambda inner: LaggingWatches(inner, lambda _, event: event.object["metadata"].get("name") in lagging))
     changed = ref("v1", kind, it.space) if kind == "Namespace" else ref(VERSION, kind, it.tenant)
     target = config_map("a", {"v": "x{{ " + kind.lower() + ".metadata.labels.get('v', '') }}"})
     parent = it.parent("a", group(target))
     it.manager.idle()
 
-    lagging.add(kind)
+    lagging.add(changed["metadata"]["name"])
+    stage.namespace("unrelated")  # as the cleanup of an earlier test can, this causes an event that must not be lost
     stage.api.merge_patch(changed, {"metadata": {"labels": {"v": "1"}}}).expect(200)
     send(stage, parent, "1")
     eventually(lambda: it.manager.controller.states[parent["metadata"]["uid"]].request.failures)
