@@ -30,7 +30,7 @@ def _download() -> Path:
     """The specification's folder in Go's module cache."""
     go = shutil.which("go")
     if go is None:
-        raise Unavailable("no CEL conformance tests: install Go 1.26 or newer")
+        raise Unavailable("no CEL conformance tests: install Go 1.27 or newer")
     done = subprocess.run(
         [go, "mod", "download", "-json", SPECIFICATION], cwd=MODULE, capture_output=True, text=True, check=False
     )

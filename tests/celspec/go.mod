@@ -1,10 +1,10 @@
 module copyhold.dev/celspec
 
-go 1.26.0
+go 1.27.0
 
 tool copyhold.dev/celspec/celcases
 
 require (
-	cel.dev/expr v0.25.3
+	cel.dev/expr v0.27.0
 	google.golang.org/protobuf v1.36.12
 )

@@ -16,7 +16,7 @@ from tests.support.tether import tethered
 def find() -> Path:
     """Download the locked wheels and Helm's Go modules, and return the folder with the wheels."""
     if not (shutil.which("buildah") and shutil.which("go")):
-        raise Unavailable("building the image needs buildah, and Go 1.26 or newer")
+        raise Unavailable("building the image needs buildah, and Go 1.27 or newer")
     folder = cache() / "wheels" / f"{sys.implementation.cache_tag}-{sha256(LOCK.read_bytes()).hexdigest()[:12]}"
     folder.mkdir(parents=True, exist_ok=True)
     with held(folder.with_suffix(".lock"), timeout=BUILD_TIMEOUT):

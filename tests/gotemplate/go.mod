@@ -1,6 +1,6 @@
 module copyhold.dev/gotemplate
 
-go 1.26.0
+go 1.27.0
 
 tool copyhold.dev/gotemplate/sprigtext
 

@@ -114,7 +114,7 @@ def _download_wheels(pip: Path, source: Path) -> Path:
 
 def _go_volumes(module: Path) -> list[str]:
     if shutil.which("go") is None:
-        raise Unavailable("building the image needs Go 1.26 or newer")
+        raise Unavailable("building the image needs Go 1.27 or newer")
     output("go", "list", "-deps", "tool", cwd=module)  # downloads the modules
     go = json.loads(output("go", "env", "-json", "GOROOT", "GOMODCACHE", "GOCACHE", cwd=module))
     return [f"{go['GOROOT']}:/usr/local/go:ro", f"{go['GOMODCACHE']}:/modules", f"{go['GOCACHE']}:/cache"]

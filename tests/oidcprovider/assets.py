@@ -18,7 +18,7 @@ LOCK = MODULE / "package-lock.json"
 def find() -> Path:
     """Return the folder that contains `node_modules`, or raise `Unavailable`."""
     if not (shutil.which("node") and shutil.which("npm")):
-        raise Unavailable("no OIDC provider: install Node.js 20 or newer, with npm")
+        raise Unavailable("no OIDC provider: install Node.js 26 or newer, with npm")
     folder = cache() / MODULE.name / sha256(LOCK.read_bytes()).hexdigest()[:12]
     folder.mkdir(parents=True, exist_ok=True)
     with held(folder / "lock", timeout=BUILD_TIMEOUT):

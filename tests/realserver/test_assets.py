@@ -41,7 +41,7 @@ def test_without_go_one_line_says_what_to_install(tmp_path: Path, monkeypatch: p
     monkeypatch.delenv("KUBEBUILDER_ASSETS", raising=False)
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.setenv("PATH", "")
-    with pytest.raises(Unavailable, match=r"install Go 1\.26 or newer, or set KUBEBUILDER_ASSETS") as error:
+    with pytest.raises(Unavailable, match=r"install Go 1\.27 or newer, or set KUBEBUILDER_ASSETS") as error:
         find()
     assert "\n" not in str(error.value)
 

@@ -58,7 +58,7 @@ class Programs:
             return folder
         go = shutil.which("go")
         if go is None:
-            raise Unavailable(f"no {self.title} programs: install Go 1.26 or newer{self.remedy}")
+            raise Unavailable(f"no {self.title} programs: install Go 1.27 or newer{self.remedy}")
         folder.parent.mkdir(parents=True, exist_ok=True)
         lock = folder.parent / f"{self.version}.lock"
         with held(
