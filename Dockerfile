@@ -2,7 +2,7 @@
 # It contains the examples and the embedded cluster, because `copyhold init` and `copyhold test` work in the released images.
 
 # helm renders the charts of Templates. go.mod pins its version, and go.sum the checksums of its sources.
-FROM --platform=$BUILDPLATFORM golang:1.26 AS helm
+FROM --platform=$BUILDPLATFORM golang:1.27 AS helm
 ARG TARGETARCH
 WORKDIR /source
 COPY deploy/image/helm ./
@@ -12,7 +12,7 @@ RUN helm=helm.sh/helm/v3 \
  && CGO_ENABLED=0 GOARCH=$TARGETARCH go build -trimpath -o /helm -ldflags "-s -w -X $helm/internal/version.version=$version \
     -X $helm/pkg/chartutil.k8sVersionMajor=1 -X $helm/pkg/chartutil.k8sVersionMinor=$minor" $helm/cmd/helm
 
-FROM python:3.13-slim AS build
+FROM python:3.14-slim AS build
 WORKDIR /source
 # The lock has the runtime dependencies and the build backend. Only this step downloads packages, and it checks their hashes.
 COPY deploy/image/requirements.lock ./
@@ -26,7 +26,7 @@ COPY examples ./examples
 RUN python -m venv --without-pip /opt/copyhold \
  && pip --python /opt/copyhold/bin/python install --no-cache-dir --no-index --find-links /wheels .
 
-FROM python:3.13-slim
+FROM python:3.14-slim
 COPY --from=build /opt/copyhold /opt/copyhold
 COPY --from=helm /helm /usr/local/bin/helm
 # The controller writes only to /tmp, so the root file system can be read-only. pip has compiled the bytecode.

@@ -2,7 +2,7 @@
 #
 #   make soak AREA=permits                          the long tests of one area; several are separated by spaces
 #   make soak COPYHOLD_SEED=2                       another part of the sweeps; COPYHOLD_FULL=1 runs all parts
-#   make test PYTHON=python3.13 VENV=.venv-3.13     with another Python, in its own virtual environment
+#   make test PYTHON=python3.15 VENV=.venv-3.15     with another Python, in its own virtual environment
 #   make test TESTS=tests/manager ARGS='-k events'  a part of the tests
 #   make dist image IMAGE=REGISTRY/copyhold         the release files and the image, for your registry
 
@@ -57,8 +57,8 @@ setup: $(READY) ## Create the virtual environment, with the tools for developmen
 # Each stamp is written last, so that an interrupted setup runs again. All downloads are checked against their hashes. The project
 # is built without isolation, so that it uses the locked hatchling and downloads nothing.
 $(PRODUCT): deploy/image/requirements.lock pyproject.toml
-	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' || \
-	  { echo "Python 3.11 or newer is needed: make $(MAKECMDGOALS) PYTHON=python3.13" >&2; exit 1; }
+	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 14))' || \
+	  { echo "Python 3.14 or newer is needed: make $(MAKECMDGOALS) PYTHON=python3.14" >&2; exit 1; }
 	@echo "setup: installing Copyhold into $(VENV) with $$($(PYTHON) --version)"
 	@$(PYTHON) -m venv $$($(PYTHON) -c 'import ensurepip' 2>/dev/null || echo --without-pip) $(VENV)
 	@$(INSTALL) --require-hashes -r deploy/image/requirements.lock
@@ -176,11 +176,11 @@ up: $(PRODUCT) ## Run an embedded cluster and the controller, with an example lo
 
 # The image and `make up` get their own lock, with the same versions but without the tools for development.
 lock: ## Update the lock files from pyproject.toml (needs uv)
-	$(UV) pip compile -q --universal --python-version 3.11 --generate-hashes --no-annotate --no-header \
+	$(UV) pip compile -q --universal --python-version 3.14 --generate-hashes --no-annotate --no-header \
 	  --extra dev pyproject.toml -o requirements.lock
-	echo hatchling | $(UV) pip compile -q --universal --python-version 3.11 --generate-hashes --no-annotate --no-header \
+	echo hatchling | $(UV) pip compile -q --universal --python-version 3.14 --generate-hashes --no-annotate --no-header \
 	  --constraint requirements.lock pyproject.toml - -o deploy/image/requirements.lock
-	$(UV) pip compile -q --universal --python-version 3.11 --generate-hashes --no-annotate --no-header \
+	$(UV) pip compile -q --universal --python-version 3.14 --generate-hashes --no-annotate --no-header \
 	  --group oracles -o tests/oracles.lock
 
 realserver: $(READY) ## Run a real control plane for manual tests

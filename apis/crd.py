@@ -3,12 +3,12 @@
 from collections.abc import Callable, Mapping
 from copy import deepcopy
 from functools import cache
-from typing import Any, TypeAlias
+from typing import Any
 
 from apis.kind_definition import UNOBSERVED, Column, Kind
 from apis.meta import Manifest, Model
 
-Schema: TypeAlias = dict[str, Any]
+type Schema = dict[str, Any]
 
 CATEGORY = "copyhold"
 """`kubectl get copyhold` lists the objects of all Copyhold kinds."""
@@ -141,7 +141,7 @@ def _with_short_default(schema: Schema) -> Schema:
     return schema
 
 
-_Converter: TypeAlias = Callable[[Any, Mapping[str, Schema], str], Schema]
+type _Converter = Callable[[Any, Mapping[str, Schema], str], Schema]
 
 
 def _same(keyword: str) -> _Converter:

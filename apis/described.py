@@ -38,7 +38,7 @@ def _docstrings(module: str) -> dict[tuple[str, str], str]:
     """By the names of the class and the field."""
     try:
         source = inspect.getsource(sys.modules[module])
-    except (OSError, TypeError):  # a frozen program has no source, and validates without descriptions
+    except OSError, TypeError:  # a frozen program has no source, and validates without descriptions
         return {}
     found = {}
     for model in (node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.ClassDef)):

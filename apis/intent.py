@@ -93,7 +93,7 @@ class Policy:
     restart: bool = False
 
     @property
-    def kept(self) -> "Policy":
+    def kept(self) -> Policy:
         """The policy as the inventory stores it: without the fields that matter only to an apply."""
         plain = self.condition is None and self.protection is Protection.OBJECT and not self.merge_lists and not self.recreate
         if plain and not self.wait and not self.restart:

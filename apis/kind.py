@@ -24,7 +24,7 @@ class Parent:
     object: Manifest
 
     @classmethod
-    def named(cls, kind: Kind, namespace: str, name: str, uid: str = "") -> "Parent":
+    def named(cls, kind: Kind, namespace: str, name: str, uid: str = "") -> Parent:
         """A parent that has only its identity, and may not exist. A cluster-scoped kind ignores the namespace."""
         metadata = {"name": name, "namespace": namespace if kind.namespaced else "", "uid": uid}
         stated = {field: value for field, value in metadata.items() if value}

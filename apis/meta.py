@@ -1,13 +1,13 @@
 """Types and constants that all kinds share: manifests, object references, conditions and the base model."""
 
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from pydantic import BaseModel, ConfigDict
 from pydantic.alias_generators import to_camel
 
 from apis.values import value_class
 
-Manifest: TypeAlias = dict[str, Any]
+Manifest = dict[str, Any]
 """A Kubernetes object as plain JSON."""
 
 RBAC = "rbac.authorization.k8s.io"
@@ -107,7 +107,7 @@ class Ref:
         return str(self.key)
 
     @classmethod
-    def of(cls, manifest: Manifest) -> "Ref":
+    def of(cls, manifest: Manifest) -> Ref:
         """Return the reference to a manifest. Missing parts are empty strings."""
         group, version = split_api_version(manifest.get("apiVersion", ""))
         metadata = manifest.get("metadata") or {}

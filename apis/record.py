@@ -102,7 +102,7 @@ class Record:
         """The smallest part of its parent that can be reconciled for it."""
         return parts.part(self.unit, self.item) if self.item else self.unit
 
-    def orphaning(self) -> "Record":
+    def orphaning(self) -> Record:
         """The record with `deletion: Orphan`."""
         if self.policy.deletion is Deletion.ORPHAN:
             return self

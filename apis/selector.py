@@ -61,7 +61,7 @@ class Selector:
         return ",".join(str(requirement) for requirement in self.requirements)
 
     @classmethod
-    def of(cls, match_labels: Mapping[str, str], match_expressions: Sequence[Requirement] = ()) -> "Selector":
+    def of(cls, match_labels: Mapping[str, str], match_expressions: Sequence[Requirement] = ()) -> Selector:
         """Build a selector from `matchLabels` and `matchExpressions`."""
         equal = tuple(Requirement(key, "In", (value,)) for key, value in sorted(match_labels.items()))
         return cls(equal + tuple(match_expressions))

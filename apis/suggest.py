@@ -56,7 +56,7 @@ def _fold(word: str) -> str:
 
 
 def _similarity(one: str, other: str) -> float:
-    swapped = len(one) > 2 and sorted(one) == sorted(other) and sum(map(str.__ne__, one, other)) == 2
+    swapped = len(one) > 2 and sorted(one) == sorted(other) and sum(map(str.__ne__, one, other, strict=True)) == 2
     return 0.9 if swapped else SequenceMatcher(None, one, other).ratio()
 
 

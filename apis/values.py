@@ -4,16 +4,14 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, fields, is_dataclass
 from operator import attrgetter
 from reprlib import recursive_repr
-from typing import Any, TypeVar, dataclass_transform
-
-T = TypeVar("T")
+from typing import Any, dataclass_transform
 
 FROZEN = False
 """Whether the classes that are declared from now on refuse an assignment at run time. The tests set it."""
 
 
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
-def value_class(cls: type[T]) -> type[T]:
+def value_class[T](cls: type[T]) -> type[T]:
     """Like `dataclass(frozen=True, slots=True)`, but only the type checker and the tests refuse an assignment.
 
     A frozen dataclass compiles six methods at each import, and its constructor takes several times as long.

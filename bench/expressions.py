@@ -130,7 +130,7 @@ def engines() -> Iterator[Engine]:
     for name, module, adapted, goal in OTHERS:
         try:
             yield Engine(name, adapted(importlib.import_module(module)), goal)
-        except ImportError:  # cel-expr-python needs Python 3.12
+        except ImportError:  # cel-expr-python has no wheel for Python 3.15
             continue
 
 
@@ -170,4 +170,4 @@ def measure(say: Callable[[str], None]) -> None:
         say(f"{case.name:<20}{ours:>26,.0f}" + "".join(shown))
     for name, module, _, _ in OTHERS:
         if name not in {engine.name for engine in known}:
-            say(f"{name} is not installed here ({module}): it needs Python 3.12")
+            say(f"{name} is not installed here ({module}): run `make setup` with Python 3.14")

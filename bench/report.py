@@ -3,9 +3,6 @@
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from math import ceil
 from statistics import median
-from typing import TypeVar
-
-T = TypeVar("T")
 
 Say = Callable[[str], None]
 """Prints one line of a report."""
@@ -14,7 +11,7 @@ Samples = dict[str, dict[str, dict[str, list[float]]]]
 """The value of each round, by section, figure and column."""
 
 
-def rotated(items: Sequence[T], rounds: int) -> Iterator[tuple[int, list[T]]]:
+def rotated[T](items: Sequence[T], rounds: int) -> Iterator[tuple[int, list[T]]]:
     """Each round, from 1, with its items. A round starts one item later than the one before."""
     for turn in range(rounds if items else 0):
         first = turn % len(items)
@@ -54,4 +51,4 @@ def table(title: str, figures: Mapping[str, Mapping[str, Sequence[float]]], colu
         rows.append([name, *spreads, *(ratio(values.get(first, ()), values.get(other, ())) for other in others)])
     widths = [max(map(len, cells)) for cells in zip(*rows, strict=True)]
     rows.insert(1, ["-" * width for width in widths])
-    return "\n".join(f"| {' | '.join(map(str.ljust, row, widths))} |" for row in rows)
+    return "\n".join(f"| {' | '.join(map(str.ljust, row, widths, strict=True))} |" for row in rows)

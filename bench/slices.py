@@ -52,7 +52,7 @@ class Lane:
             self.resume()  # a stopped process would not react to SIGTERM
             self._signal, self.busy = lambda _: None, False
 
-    async def run(self, measure: Callable[["Lane"], Awaitable[None]]) -> None:
+    async def run(self, measure: Callable[[Lane], Awaitable[None]]) -> None:
         """Run a measurement, from the first call of `advance` on."""
         await self._wait()
         await measure(self)

@@ -58,7 +58,6 @@ def _export(version: Version) -> None:
     if not {"manager", "deploy"} <= set(folders):
         raise SystemExit(f"--against {version.name}: the commit lacks the folder manager or deploy. Choose a later commit.")
     with tarfile.open(fileobj=BytesIO(_git("archive", commit, *folders))) as archive:
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)  # Python has it from 3.11.4
         archive.extractall(version.tree)
 
 

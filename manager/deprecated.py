@@ -1,10 +1,10 @@
 """Adapters for released classes and functions that have changed. `apis/deprecated.txt` refers to them by name."""
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from dataclasses import replace
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, ParamSpec, TypeVar
 
 from apis.intent import WriteOptions
 from apis.meta import Manifest
@@ -29,6 +29,10 @@ from policy.plan.writing.write_options import prepare_apply
 from policy.settings import FLAGS, ControllerSettings, assumed_settings
 from policy.ssa.ownership import Holding
 from policy.stakater.v2labels import KEEP
+
+K = TypeVar("K", bound=Hashable)
+P = ParamSpec("P")
+T = TypeVar("T")
 
 
 def _adapter(present: type, parameters: str, build: Callable[..., object]) -> type:

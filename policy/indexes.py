@@ -1,19 +1,15 @@
 """Containers that are updated one entry at a time, so that a lookup or a change costs the same in a cluster of any size."""
 
 from collections.abc import Hashable, Iterable, Mapping, MutableMapping, Set
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 
 from apis.selector import Requirement, Selector
-
-K = TypeVar("K", bound=Hashable)
-V = TypeVar("V")
-T = TypeVar("T", bound=Hashable)
 
 Label = tuple[str, ...]
 """A label as (key, value), any value of a key as (key,), or any labels at all as ()."""
 
 
-class Tracked(dict[K, V]):
+class Tracked[K: Hashable, V](dict[K, V]):
     """A dict that records which keys were set or removed, so that an index of it can be updated later."""
 
     __slots__ = ("changed",)
@@ -52,12 +48,12 @@ class Tracked(dict[K, V]):
             return self
 
 
-def tracked(entries: Mapping[K, V]) -> Tracked[K, V]:
+def tracked[K: Hashable, V](entries: Mapping[K, V]) -> Tracked[K, V]:
     """These entries if they are tracked, and otherwise a tracked copy."""
     return entries if isinstance(entries, Tracked) else Tracked(entries)
 
 
-class Index(Generic[T]):
+class Index[T: Hashable]:
     """An inverted index from terms to names, such as the UIDs of parents."""
 
     def __init__(self) -> None:

@@ -125,5 +125,5 @@ def _contains(found: Any, wanted: Any) -> bool:
     if isinstance(wanted, Mapping):
         return isinstance(found, Mapping) and all(_contains(found.get(name), inner) for name, inner in wanted.items())
     if isinstance(wanted, list):
-        return isinstance(found, list) and len(found) == len(wanted) and all(map(_contains, found, wanted))
+        return isinstance(found, list) and len(found) == len(wanted) and all(map(_contains, found, wanted, strict=True))
     return bool(found == wanted)

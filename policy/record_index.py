@@ -1,14 +1,12 @@
 """The records of one parent, indexed so that a reconcile of one unit does not read those of the other units."""
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Set
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from apis.meta import Key
 from apis.reasons import KEPT, Reason
 from apis.record import Record
 from policy.indexes import Tracked
-
-K = TypeVar("K", bound=Hashable)
 
 UNJUDGED_NOTE = "counts as healthy, because its status reports no health that Copyhold knows: set policy.readyExpr"
 """The message of a target whose health `policy.wait` cannot determine. It is short, so the inventory never truncates it."""
@@ -137,7 +135,7 @@ def indexed(records: Mapping[Key, Record]) -> RecordIndex:
     return records if isinstance(records, RecordIndex) else RecordIndex(records)
 
 
-def _add(counts: dict[K, int], key: K, step: int) -> None:
+def _add[K: Hashable](counts: dict[K, int], key: K, step: int) -> None:
     if count := counts.get(key, 0) + step:
         counts[key] = count
     else:

@@ -72,7 +72,7 @@ class ControllerSettings:
         """The ServiceAccount of v2 instances."""
         return self.accounts.families.get(Family.V2)
 
-    def with_flags(self, **flags: Any) -> "ControllerSettings":
+    def with_flags(self, **flags: Any) -> ControllerSettings:
         """These settings with the values of some flags. None means that a flag is not set."""
         given = {name: value for name, value in flags.items() if value is not None}
         plain = {name: value for name, value in given.items() if name not in _ACCOUNT_FLAGS}
@@ -85,12 +85,12 @@ class ControllerSettings:
         )
         return replace(self, accounts=accounts, explicit=self.explicit.union(given), **plain)
 
-    def with_defaults(self, **flags: Any) -> "ControllerSettings":
+    def with_defaults(self, **flags: Any) -> ControllerSettings:
         """Like `with_flags`, for values that replace no explicit flag, and that a later call may replace."""
         unset = {name: value for name, value in flags.items() if name not in self.explicit}
         return replace(self.with_flags(**unset), explicit=self.explicit)
 
-    def with_example(self, accounts: Mapping[Family, Identity], tenants: TenantSource) -> "ControllerSettings":
+    def with_example(self, accounts: Mapping[Family, Identity], tenants: TenantSource) -> ControllerSettings:
         """These settings with the ServiceAccounts and the source of Tenants of an example folder. The flags take precedence."""
         merged = replace(self.accounts, families={**accounts, **self.accounts.families})
         return replace(self, accounts=merged).with_defaults(tenants=tenants)

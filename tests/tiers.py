@@ -170,7 +170,7 @@ def soaked(items: list[pytest.Function], seed: int, *, full: bool) -> set[str]:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Function]) -> Generator[None, None, None]:
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Function]) -> Generator[None]:
     """Select before `-k` does, and sort after pytest has. Without `--tier`, all collected tests run."""
     wanted = config.getoption("tier")
     whole_tables = not any("[" in argument for argument in config.args)

@@ -36,17 +36,17 @@ class Dependency(Ruled):
     """The name of the object that must be Ready first."""
 
 
-def _group_names_differ(spec: "CommonSpec") -> bool:
+def _group_names_differ(spec: CommonSpec) -> bool:
     names = Counter(group.name for group in spec.resources if group.name)
     return all(count == 1 for count in names.values())
 
 
-def _dependencies_differ(spec: "CommonSpec") -> bool:
+def _dependencies_differ(spec: CommonSpec) -> bool:
     names = [dependency.name for dependency in spec.depends_on]
     return len(names) == len(set(names))
 
 
-def _period_is_valid(spec: "CommonSpec") -> bool:
+def _period_is_valid(spec: CommonSpec) -> bool:
     period = seconds(spec.resync_period)
     return period == 0 or period >= 1
 

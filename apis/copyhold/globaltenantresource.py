@@ -25,7 +25,7 @@ class Account(Ruled):
     default namespace of this field."""
 
 
-def _no_group(spec: "GlobalTenantResourceSpec", field: str) -> bool:
+def _no_group(spec: GlobalTenantResourceSpec, field: str) -> bool:
     return all(getattr(group, field) is None for group in spec.resources)
 
 

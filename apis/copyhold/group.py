@@ -83,7 +83,7 @@ class AdditionalMetadata(Ruled):
     """Annotations to add. Values are templates."""
 
 
-def _stated_kinds(group: "ResourceGroup") -> list[object]:
+def _stated_kinds(group: ResourceGroup) -> list[object]:
     return [*(each.get("kind") for each in group.targets or ()), *(each.kind for each in group.namespaced_items or ())]
 
 

@@ -31,7 +31,7 @@ class Operator(StrEnum):
     DOES_NOT_EXIST = "DoesNotExist"
 
 
-def _values_fit(expression: "TemplateExpression") -> bool:
+def _values_fit(expression: TemplateExpression) -> bool:
     return (expression.operator in (Operator.IN, Operator.NOT_IN)) == bool(expression.values)
 
 

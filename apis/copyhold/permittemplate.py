@@ -48,7 +48,7 @@ class Approver(Ruled):
     """The name as used in RBAC. For a ServiceAccount, use `system:serviceaccount:<namespace>:<name>`."""
 
 
-def _auto_fits_required(approvals: "Approvals") -> bool:
+def _auto_fits_required(approvals: Approvals) -> bool:
     return not (approvals.auto and approvals.required > 1)
 
 
@@ -111,11 +111,11 @@ class Approvals(Ruled):
     """One message for each of the `conditions`, in the same order. The requester or reviewer reads them if none is true."""
 
 
-def _no_group(spec: "PermitTemplateSpec", field: str) -> bool:
+def _no_group(spec: PermitTemplateSpec, field: str) -> bool:
     return all(getattr(group, field) is None for group in spec.resources)
 
 
-def _default_within_max(spec: "PermitTemplateSpec") -> bool:
+def _default_within_max(spec: PermitTemplateSpec) -> bool:
     if spec.default_duration is None or spec.max_duration is None:
         return True
     return extended_seconds(spec.default_duration) <= extended_seconds(spec.max_duration)

@@ -142,7 +142,7 @@ class ContextReference(_Lookup):
     letters, digits and underscores."""
 
 
-def _indexes_differ(context: "Context") -> bool:
+def _indexes_differ(context: Context) -> bool:
     indexes = [one.index for one in context.resources]
     return len(indexes) == len(set(indexes))
 

@@ -26,7 +26,7 @@ class TenantOwner(Ruled):
     """The name as used in RBAC. For a ServiceAccount, use `system:serviceaccount:<namespace>:<name>`."""
 
 
-def _owners_differ(spec: "TenantSpec") -> bool:
+def _owners_differ(spec: TenantSpec) -> bool:
     owners = [(owner.kind, owner.name) for owner in spec.owners]
     return len(owners) == len(set(owners))
 

@@ -151,12 +151,12 @@ class Sync(Published):
     """Fields that other clients may change, as dot paths such as `spec.replicas`. Use `[*]` or `[n]` for list elements."""
 
 
-def _names_differ(spec: "TemplateSpec", field: str) -> bool:
+def _names_differ(spec: TemplateSpec, field: str) -> bool:
     names = [one.name for one in getattr(spec, field)]
     return len(names) == len(set(names))
 
 
-def _fields_differ(spec: "TemplateSpec") -> bool:
+def _fields_differ(spec: TemplateSpec) -> bool:
     names = [field.name for output in spec.outputs for field in output.fields]
     return len(names) == len(set(names))
 

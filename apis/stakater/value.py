@@ -1,6 +1,6 @@
 """Parameter values of v2. An instance sets scalars, and the default in a Template can also be a list or a map."""
 
-from typing import Annotated, Any, TypeAlias
+from typing import Annotated, Any
 
 from pydantic import PlainValidator, WithJsonSchema
 from pydantic_core import PydanticCustomError
@@ -25,10 +25,10 @@ def _scalar(value: object) -> str | bool | int | float:
     raise PydanticCustomError("rule", "must be a string, a number or a boolean")
 
 
-Scalar: TypeAlias = Annotated[str | bool | int | float, PlainValidator(_scalar), WithJsonSchema(_SCALAR)]
+Scalar = Annotated[str | bool | int | float, PlainValidator(_scalar), WithJsonSchema(_SCALAR)]
 """Templates see the value as a string, formatted as in JSON."""
 
-Value: TypeAlias = Annotated[Any, WithJsonSchema({"x-kubernetes-preserve-unknown-fields": True})]
+Value = Annotated[Any, WithJsonSchema({"x-kubernetes-preserve-unknown-fields": True})]
 """A scalar, a list or a map."""
 
 

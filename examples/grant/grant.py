@@ -42,7 +42,7 @@ def reconcile(manager: copyhold.BlockingManager, custom: client.CustomObjectsApi
             custom.patch_namespaced_custom_object_status(GROUP, VERSION, metadata["namespace"], PLURAL, metadata["name"], patch)
             return 0.0
         delay = manager.reconcile(grant, groups(grant)).requeue_after
-    except (copyhold.Error, client.ApiException):  # one Grant must not keep the others from ending
+    except copyhold.Error, client.ApiException:  # one Grant must not keep the others from ending
         logging.exception("Grant %s/%s is not reconciled", metadata["namespace"], metadata["name"])
         return 1.0
     return RESYNC if delay is None else delay

@@ -98,7 +98,7 @@ def _parse(held: CertificateData) -> tuple[list[x509.Certificate], x509.Certific
         leaf = x509.load_pem_x509_certificates(held.chain.encode())[0]
         if _public(held.ca_key) != _public_of(cas[0]) or _public(held.key) != _public_of(leaf):
             return None
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return None
     return cas, leaf
 

@@ -103,7 +103,7 @@ class Reviewer:
             return [None]
         try:
             return (await self._cluster.list(await self._cluster.resource(named["apiVersion"], named["kind"]))).items
-        except (Blocked, Gone):
+        except Blocked, Gone:
             if await self._cluster.get(CRDS, "", self._crd, metadata=True) is not None:
                 raise
             return []  # the objects were deleted with their CRD

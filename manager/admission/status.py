@@ -17,7 +17,7 @@ class WebhookStatus:
     reviewed: Callable[[str, str], None] = lambda _path, _result: None
     server: Server | None = None
     certificates: Certificates | None = None
-    tasks: "list[asyncio.Task[None]]" = field(default_factory=list)
+    tasks: list[asyncio.Task[None]] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)  # from the last update of the certificate and the configurations
 
     @property

@@ -44,7 +44,7 @@ from policy.kube import go_base64
 IGNORE, WARN, STRICT = "Ignore", "Warn", "Strict"
 
 
-def strategy(served: Served) -> "Strategy":
+def strategy(served: Served) -> Strategy:
     """The strategy of a served kind."""
     return Custom(served, _CUSTOM) if served.custom else Strategy(served, KINDS.get(served.resource, BuiltinKind()))
 

@@ -66,7 +66,7 @@ class Leases:
         if self._controller is not None:
             await self._controller.drain(shard, _in_shard(shard))
 
-    async def start(self, controller: Controller, failed: "asyncio.Future[None]") -> None:
+    async def start(self, controller: Controller, failed: asyncio.Future[None]) -> None:
         """Start competing for shards."""
         self._controller = controller
         if self._elector is not None:

@@ -112,7 +112,7 @@ async def _run_until_restored(settings: Settings, probes: Probes, stop: asyncio.
     return guard.restored.done() and not stop.is_set()
 
 
-async def _wait_for_either(stop: asyncio.Event, other: "asyncio.Future[Any]") -> None:
+async def _wait_for_either(stop: asyncio.Event, other: asyncio.Future[Any]) -> None:
     stopped = asyncio.ensure_future(stop.wait())
     await asyncio.wait((stopped, other), return_when=asyncio.FIRST_COMPLETED)
     stopped.cancel()
@@ -121,7 +121,7 @@ async def _wait_for_either(stop: asyncio.Event, other: "asyncio.Future[Any]") ->
 @asynccontextmanager
 async def replica(
     settings: Settings, probes: Probes | None = None, guard: RestoreGuard | None = None
-) -> AsyncIterator["asyncio.Future[None]"]:
+) -> AsyncIterator[asyncio.Future[None]]:
     """Run one replica within the block. Yields a future that is done if the replica must stop, as after a restore of etcd."""
     endpoint = await load(settings.kubeconfig, settings.context)
     failed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
@@ -395,7 +395,7 @@ async def _record(recorder: Recorder) -> None:
     await recorder.run()
 
 
-async def _flush_events(telling: "asyncio.Task[None]", recorder: Recorder) -> None:
+async def _flush_events(telling: asyncio.Task[None], recorder: Recorder) -> None:
     telling.cancel()
     with contextlib.suppress(asyncio.CancelledError):
         await telling

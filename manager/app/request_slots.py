@@ -20,7 +20,7 @@ class Flow(NamedTuple):
     namespace: str = ""  # only for the platform, which writes to the namespaces of all tenants
 
     @property
-    def share(self) -> "Flow":
+    def share(self) -> Flow:
         """The flows that differ only in their namespace have one share of the slots."""
         return Flow(self.tenant, self.kind) if self.namespace else self
 

@@ -51,7 +51,7 @@ class Settings:
         families = self.controller.families
         return families if self.native else families - NATIVE
 
-    def switched(self, switches: Switches) -> "Settings":
+    def switched(self, switches: Switches) -> Settings:
         """Apply Template Operator's environment switches, which replace `families` and `kinds`.
 
         Their ServiceAccount is used for Templates, unless a flag names another one.

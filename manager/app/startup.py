@@ -6,7 +6,6 @@ import ssl
 from collections.abc import Awaitable, Callable
 from itertools import count
 from time import monotonic
-from typing import TypeVar
 
 import structlog
 
@@ -14,7 +13,6 @@ from apis.problems import Blocked, Conflict, Gone, Problem, Stale, Unavailable
 
 log = structlog.get_logger("copyhold")
 
-T = TypeVar("T")
 
 FIRST, LAST = 0.25, 5.0
 """The first and the longest delay between two attempts, in seconds."""
@@ -42,13 +40,13 @@ class Startup:
         self._began = clock()
         self._reached = self._restored = restored
 
-    async def step(self, what: str, attempt: Callable[[], Awaitable[T]]) -> T:
+    async def step[T](self, what: str, attempt: Callable[[], Awaitable[T]]) -> T:
         """Return the result of `attempt`, and retry it after a transient error. Raises the errors that a user must fix."""
         for failures in count():
             try:
                 result = await attempt()
                 break
-            except (Gone, Conflict):
+            except Gone, Conflict:
                 raise
             except (Unavailable, Stale, Blocked) as problem:  # Stale: another replica is starting too, and wrote first
                 if isinstance(problem, Blocked) and not (self._restored and self._clock() - self._began < WARM_UP):

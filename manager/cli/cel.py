@@ -136,7 +136,7 @@ def _convert(name: str, kind: Type, value: Any) -> Any:
     try:
         brought = READERS[kind](value) if kind in READERS else value
         fits = kind == types.DYN or name_of(brought) == kind.name
-    except (cel.CelError, binascii.Error, ValueError, TypeError, OverflowError):
+    except cel.CelError, binascii.Error, ValueError, TypeError, OverflowError:
         fits = False
     if not fits:
         raise click.UsageError(f"--var {name}: the value is not of type {kind}")

@@ -14,7 +14,7 @@ from contextlib import AsyncExitStack, asynccontextmanager, contextmanager, null
 from dataclasses import replace
 from functools import wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -37,8 +37,6 @@ if TYPE_CHECKING:
     from manager.kube.client import ApiCluster, Heard
     from manager.transport.endpoint import Endpoint
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
 ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 NAMESPACE = "copyhold-system"
@@ -151,7 +149,7 @@ def _keep_request_timeout(context: click.Context, _param: click.Parameter, secon
     context.meta[_REQUEST_TIMEOUT] = math.inf if seconds == 0 else seconds
 
 
-def connection_options(command: Callable[P, T]) -> Callable[P, T]:
+def connection_options[**P, T](command: Callable[P, T]) -> Callable[P, T]:
     """The options of `cluster_options` without impersonation."""
     request_timeout = click.option(
         "--request-timeout",
@@ -164,7 +162,7 @@ def connection_options(command: Callable[P, T]) -> Callable[P, T]:
     return kubeconfig_option(context_option(request_timeout(command)))
 
 
-def cluster_options(command: Callable[P, T]) -> Callable[P, T]:
+def cluster_options[**P, T](command: Callable[P, T]) -> Callable[P, T]:
     """Add the options of a command that reaches a cluster. It gets `kubeconfig` and `context`; `connect` applies the rest."""
     user = click.option(
         "--as", metavar="USER", is_eager=True, expose_value=False, callback=_keep_user, help="Impersonate this user."
@@ -211,7 +209,7 @@ def file_options(more_help: str = "") -> Callable[[Callable[..., None]], Callabl
     return decorate
 
 
-def dry_run_option(what: str) -> Callable[[Callable[P, T]], Callable[P, T]]:
+def dry_run_option[**P, T](what: str) -> Callable[[Callable[P, T]], Callable[P, T]]:
     """The flag `--dry-run`. `what` is its help text."""
     return click.option("--dry-run", is_flag=True, help=f"{what} --dry-run=server means the same.")
 
@@ -233,7 +231,9 @@ class Duration(click.FloatRange):
         return super().convert(number, param, ctx)
 
 
-def timeout_option(default: float | None, what: str, *, shortest: float = 1) -> Callable[[Callable[P, T]], Callable[P, T]]:
+def timeout_option[**P, T](
+    default: float | None, what: str, *, shortest: float = 1
+) -> Callable[[Callable[P, T]], Callable[P, T]]:
     """The option `--timeout DURATION`, in seconds. `what` is its help text."""
     text = f"{what} Write seconds, or a duration such as 5m."
     return click.option(
@@ -333,7 +333,7 @@ class Commands(Group):
             return super().find_command(ctx, args)
 
 
-def failing_plainly(command: Callable[P, int]) -> Callable[P, None]:
+def failing_plainly[**P](command: Callable[P, int]) -> Callable[P, None]:
     """Exit with the command's return value. A Problem is printed as one line on stderr, and exits with 1."""
 
     @wraps(command)
@@ -347,7 +347,7 @@ def failing_plainly(command: Callable[P, int]) -> Callable[P, None]:
             for line in (*error_lines(problem), *getattr(problem, "__notes__", ())):
                 say(f"copyhold: {line}")
             code = 1
-        except (click.ClickException, click.Abort, click.exceptions.Exit, BrokenPipeError):
+        except click.ClickException, click.Abort, click.exceptions.Exit, BrokenPipeError:
             raise  # click handles these: usage errors, Ctrl-C, --help and a closed pipe
         except Exception as error:
             if debug:
@@ -490,18 +490,10 @@ def say_warning(text: str) -> None:
     say(f"Warning: {text}")
 
 
-def in_loop(work: Coroutine[Any, Any, T]) -> T:
+def in_loop[T](work: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine in a new event loop."""
     import asyncio
 
     import uvloop
 
-    # Python 3.11 formats the result of the main task twice when it restores the handler of SIGINT. A plan can be large.
-    results: list[T] = []
-
-    async def keep_result() -> None:
-        results.append(await work)
-
-    with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        runner.run(keep_result())
-    return results[0]
+    return asyncio.run(work, loop_factory=uvloop.new_event_loop)

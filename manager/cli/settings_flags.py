@@ -1,18 +1,14 @@
 """Collects the controller's flags of a command in one `ControllerSettings`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import wraps
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 from click.core import ParameterSource
 
-T = TypeVar("T")
 
-
-def with_settings(*, assumed: bool = False) -> Callable[[Callable[..., T]], Callable[..., T]]:
+def with_settings[T](*, assumed: bool = False) -> Callable[[Callable[..., T]], Callable[..., T]]:
     """Pass the options that are named like a setting to the command as one argument, `controller`.
 
     `assumed` is for a command that predicts a controller instead of running one.

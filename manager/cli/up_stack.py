@@ -206,7 +206,7 @@ class _View:
                 self._take_lines()
                 live.update(self._board(controller), refresh=True)
                 with contextlib.suppress(TimeoutError):
-                    async with asyncio.timeout(REFRESH):  # `wait_for` of Python 3.11 can swallow a cancellation
+                    async with asyncio.timeout(REFRESH):
                         await self._news.wait()
                 await asyncio.sleep(BURST)
 

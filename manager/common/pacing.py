@@ -3,9 +3,6 @@
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Iterable
 from itertools import islice
-from typing import TypeVar
-
-T = TypeVar("T")
 
 SLICE = 100
 """The number of items after which the event loop can run other tasks."""
@@ -14,7 +11,7 @@ TASKS = 500
 """Tasks that `gathered` runs at a time."""
 
 
-async def paced(items: Iterable[T]) -> AsyncIterator[T]:
+async def paced[T](items: Iterable[T]) -> AsyncIterator[T]:
     """Iterate, and let other tasks run after every `SLICE` items. They must not change the collection."""
     for number, item in enumerate(items, 1):
         yield item
@@ -22,7 +19,7 @@ async def paced(items: Iterable[T]) -> AsyncIterator[T]:
             await asyncio.sleep(0)
 
 
-async def gathered(work: Iterable[Awaitable[T]]) -> list[T]:
+async def gathered[T](work: Iterable[Awaitable[T]]) -> list[T]:
     """Like `asyncio.gather`, with a limited number of tasks. Pass a generator, so that only those coroutines exist."""
     waiting, results = iter(work), list[T]()
     while part := list(islice(waiting, TASKS)):

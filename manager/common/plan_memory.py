@@ -4,15 +4,12 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
 from dataclasses import dataclass
-from typing import TypeVar
 
 from apis.problems import Invalid
 from apis.reasons import Reason
 from manager.common.progress import rendering
 from manager.common.turns import TURN, Turn
 from policy.memory import MIB
-
-T = TypeVar("T")
 
 LARGE = 1 / 16
 """A plan with more than this share of the limit is large."""
@@ -29,7 +26,7 @@ class PlanMemory:
         self.most = most
         self._large: dict[str, tuple[Turn, asyncio.Event]] = {}  # by tenant, with the end of that reconcile
 
-    async def run(self, render: Callable[[], Awaitable[T]], discard: Callable[[], None]) -> T:
+    async def run[T](self, render: Callable[[], Awaitable[T]], discard: Callable[[], None]) -> T:
         """Count what `render` keeps. If it must wait, it is discarded and repeated, so that it waits without its memory."""
         turn = TURN.get()
         while True:

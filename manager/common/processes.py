@@ -30,7 +30,7 @@ async def end(process: asyncio.subprocess.Process) -> None:
     await _wait_uncancelled(_wait_for_exit(process))
 
 
-async def _kill_when_started(starting: "asyncio.Future[asyncio.subprocess.Process]") -> None:
+async def _kill_when_started(starting: asyncio.Future[asyncio.subprocess.Process]) -> None:
     with contextlib.suppress(OSError):  # it did not start, and the caller is already cancelled
         await end(await starting)
 

@@ -67,17 +67,17 @@ class Progress:
         return [uid for uid, each in tuple(self._running.items()) if not each.renders and self._clock() - each.last > STUCK]
 
 
-def ended(tasks: Iterable["asyncio.Task[Any]"]) -> list[str]:
+def ended(tasks: Iterable[asyncio.Task[Any]]) -> list[str]:
     """One line for each of these endless tasks that has ended. The text of an exception may quote an object, and is omitted."""
     return [f"the task {_title(task)} has ended ({_cause(task)})" for task in tuple(tasks) if task.done()]
 
 
-def _title(task: "asyncio.Task[Any]") -> str:
+def _title(task: asyncio.Task[Any]) -> str:
     name = task.get_name()
     return getattr(task.get_coro(), "__qualname__", name) if name.startswith("Task-") else name
 
 
-def _cause(task: "asyncio.Task[Any]") -> str:
+def _cause(task: asyncio.Task[Any]) -> str:
     if task.cancelled():
         return "cancelled"
     return type(error).__name__ if (error := task.exception()) else "no error"

@@ -30,7 +30,7 @@ class SourceBudget:
         self._ended = asyncio.Event()
 
     @contextmanager
-    def step(self) -> Iterator["Step"]:
+    def step(self) -> Iterator[Step]:
         """The sources of the step count until the end of the block."""
         step = Step(self, TURN.get())
         try:
@@ -42,7 +42,7 @@ class SourceBudget:
                 self._ended.set()
                 self._ended = asyncio.Event()
 
-    async def admit(self, step: "Step") -> None:
+    async def admit(self, step: Step) -> None:
         """Wait until a large step may continue. The steps of one reconcile share reads, so they never wait for each other."""
         if step not in self._large:
             self._large.append(step)

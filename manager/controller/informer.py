@@ -27,7 +27,7 @@ RETRY_INTERVAL = 10.0
 class Informer:
     """One running watch. `synced` is set after the first list, or when that list is refused and the watch is not `core`."""
 
-    task: "asyncio.Task[None]"
+    task: asyncio.Task[None]
     again: asyncio.Event  # setting it ends the delay before the next attempt
     synced: asyncio.Event = field(default_factory=asyncio.Event)
     refused: bool = False

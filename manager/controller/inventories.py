@@ -1,5 +1,7 @@
 """Reads the inventories of other parents for one plan."""
 
+from __future__ import annotations
+
 import asyncio
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, cast
@@ -18,7 +20,7 @@ if TYPE_CHECKING:
 class Inventories:
     """The records of parents, each read once. `states` are those of the parents that this replica reconciles."""
 
-    def __init__(self, reader: ClusterReader, cache: Cache, states: Mapping[str, "ParentState"] | None = None) -> None:
+    def __init__(self, reader: ClusterReader, cache: Cache, states: Mapping[str, ParentState] | None = None) -> None:
         self._reader = reader
         self._cache = cache
         self._states = states or {}

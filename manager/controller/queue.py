@@ -6,14 +6,11 @@ from collections.abc import Callable, Hashable, Iterable, Set
 from dataclasses import dataclass, field
 from operator import countOf
 from time import monotonic
-from typing import Generic, TypeVar
 
 from apis.parts import is_part
 from apis.values import value_class
 from policy.fairness import may_start
 from policy.plan.writing.backoff import follow
-
-K = TypeVar("K", bound=Hashable)
 
 SWEEP_PERIOD = 60.0
 """Seconds between two removals of the rate limits that have passed."""
@@ -42,7 +39,7 @@ class _Timer:
     handle: asyncio.Handle  # for a zero delay, uvloop returns a Handle without `when()`
 
 
-class _Rotation(Generic[K]):
+class _Rotation[K: Hashable]:
     """Waiting keys. It prefers those with single units on every second turn, so that a resync does not delay drift repairs."""
 
     def __init__(self) -> None:
@@ -65,7 +62,7 @@ class _Rotation(Generic[K]):
         self.with_units.pop(key, None)
 
 
-class _Subqueue(Generic[K]):
+class _Subqueue[K: Hashable]:
     """A subqueue, in which tenants take turns. A key with the tenant "" belongs to no tenant, and may use any worker."""
 
     def __init__(self) -> None:
@@ -107,7 +104,7 @@ class _Subqueue(Generic[K]):
             self._tenants.remove(tenant)
 
 
-class Queue(Generic[K]):
+class Queue[K: Hashable]:
     """A queue in which only one worker has a key at a time. Work that arrives for that key is kept for later.
 
     The function `line` names the subqueue of a key. Each subqueue has its own workers, so it never waits for another one.

@@ -5,7 +5,6 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Hashable
 from datetime import datetime
 from time import monotonic
-from typing import Generic, TypeVar
 
 import structlog
 
@@ -26,10 +25,8 @@ log = structlog.get_logger("copyhold")
 RETRY_DELAY = 1.0
 """Seconds until an object is reconciled again after a failure."""
 
-K = TypeVar("K", bound=Hashable)
 
-
-class StatusLoop(ABC, Generic[K]):
+class StatusLoop[K: Hashable](ABC):
     """Reconciles each changed object of this replica's shards. A failure of one object does not stop the others."""
 
     noun = "template"  # the name of the object in the log
@@ -52,10 +49,10 @@ class StatusLoop(ABC, Generic[K]):
     async def _settle(self, key: K, manifest: Manifest) -> None:
         """Reconcile one object. A raised Problem causes a retry."""
 
-    def _forget(self, key: K) -> None:
+    def _forget(self, key: K) -> None:  # noqa: B027 - optional
         """Discard the state of a deleted object."""
 
-    def _observe(self, key: K, failed: bool, seconds: float) -> None:
+    def _observe(self, key: K, failed: bool, seconds: float) -> None:  # noqa: B027 - optional
         """Called after each reconcile."""
 
     def _title(self, key: K) -> str:

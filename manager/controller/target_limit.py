@@ -1,5 +1,7 @@
 """Counts the targets of a Tenant's TenantResources. Those of other replicas count as their status last showed them."""
 
+from __future__ import annotations
+
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
@@ -18,7 +20,7 @@ class TargetLimit:
     """The limit for all Tenants."""
 
     cache: Cache
-    states: Mapping[str, "ParentState"]
+    states: Mapping[str, ParentState]
     most: int
     _reserved: dict[str, int] = field(default_factory=dict)  # the targets of each running reconcile, with the unrecorded ones
 
@@ -30,9 +32,9 @@ class TargetLimit:
 
         tenant = self.cache.tenancy.owner.get(parent.namespace, "")
         sizes = self.cache.sizes_in(tenant)
-        room = self.most - sum(map(self._at_most, sizes, sizes.values()))
+        room = self.most - sum(map(self._at_most, sizes, sizes.values(), strict=True))
         if room < wanted:
-            room = max(self.most - sum(map(self._count, sizes, sizes.values())), 0)
+            room = max(self.most - sum(map(self._count, sizes, sizes.values(), strict=True)), 0)
         self._reserved[parent.uid] = self._count(parent.uid) + min(wanted, room)
         return within_limit(plan, room, tenant, self.most)
 

@@ -195,7 +195,7 @@ class Triggers:
         for uid in states.drain().union(also):
             self._by_namespace_or_tenant.put(uid, _namespaces_and_tenants(states[uid]) if uid in states else ())
 
-    def _candidates(self, change: "_Change") -> Iterable[str]:
+    def _candidates(self, change: _Change) -> Iterable[str]:
         """The parents that a change may affect, because of their scope or their current units and targets."""
         if change.before.unclear != change.now.unclear or change.before.unknown != change.now.unknown:
             return self.cache.parents
@@ -205,7 +205,7 @@ class Triggers:
             found |= self.cache.selecting(change.touched, change.tenants, tenancy)
         return self.cache.parents.keys() & found
 
-    def _units(self, uid: str, change: "_Change") -> set[str] | None:
+    def _units(self, uid: str, change: _Change) -> set[str] | None:
         """The units of a parent that a change affects, or None for all."""
         intent = self.cache.outline(self.cache.parents[uid])
         state = self.states.get(uid)
@@ -243,7 +243,7 @@ class Triggers:
         only_hints = not units and state is not None and self._changes_hints(intent, state, change)
         return {NO_UNIT} if only_hints else units
 
-    def _changes_hints(self, intent: Intent, state: ParentState, change: "_Change") -> bool:
+    def _changes_hints(self, intent: Intent, state: ParentState, change: _Change) -> bool:
         """Whether the status may have to change, although the changed namespaces and Tenants are not units of the parent."""
         if state.last_plan.hints.unmatched and not intent.scope.home:
             return True

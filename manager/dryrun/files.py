@@ -113,7 +113,7 @@ def _json_stream(text: str) -> Iterator[tuple[int, Any]]:
             raise Unreadable(line + found.line - 1, error.message) from None
         except json.JSONDecodeError:
             raise
-        except (TypeError, ValueError, RecursionError):
+        except TypeError, ValueError, RecursionError:
             cause = "the JSON has an integer above 64 bits, an incomplete \\u escape or too many levels: correct it"
             raise Unreadable(line, cause) from None
         yield line, value

@@ -2,7 +2,6 @@
 
 from collections.abc import Awaitable, Collection
 from dataclasses import replace
-from typing import TypeVar
 
 from apis.meta import Key, Manifest
 from apis.problems import Gone, Problem
@@ -12,8 +11,6 @@ from manager.dryrun.layer import Layer
 from manager.dryrun.object_names import key_of
 from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
 from policy.removal.containers import is_container
-
-T = TypeVar("T")
 
 
 @value_class
@@ -77,7 +74,7 @@ class PartialChange(Layer):
         return replace(new, items=sorted(items, key=lambda item: key_of(resource, item)))
 
 
-async def _if_served(read: Awaitable[T]) -> T | None:
+async def _if_served[T](read: Awaitable[T]) -> T | None:
     """None for a kind whose CRD is only in the files."""
     try:
         return await read

@@ -18,6 +18,8 @@ it from managedFields, without the server's defaults.
 | `problem` | Create, Adopt, Apply | why the server would reject the write |
 """
 
+from __future__ import annotations
+
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
@@ -98,7 +100,7 @@ class Preview:
     stays: tuple[str, ...] = ()
     found: Manifest | None = field(default=None, repr=False, compare=False)
 
-    def without_values(self) -> "Preview":
+    def without_values(self) -> Preview:
         """The same preview with only the paths of the changes. The name of a list entry is a value too."""
         changed = _up_to_entries(change.path for change in self.changes)
         falls = _up_to_entries(self.falls)
@@ -205,7 +207,7 @@ class DryRun:
             )
         except Invalid:
             return Preview(stays=preview.falls)
-        except (Blocked, Stale):  # without `defaults`, the plan names both possible results
+        except Blocked, Stale:  # without `defaults`, the plan names both possible results
             return preview
         left = remaining(live, released.object, owner.manager)
         return replace(preview, defaults=tuple(path for path in preview.falls if path in left))
@@ -335,7 +337,7 @@ def _simulate(decision: Decision, owner: Owner, live: Manifest) -> Preview:
 class OfflinePreview:
     """Computes previews from the objects in files."""
 
-    def __init__(self, folder: "Folder") -> None:
+    def __init__(self, folder: Folder) -> None:
         self._folder = folder
 
     async def __call__(self, decision: Decision, owner: Owner) -> Preview:

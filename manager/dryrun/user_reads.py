@@ -2,7 +2,6 @@
 
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import TypeVar
 
 from apis.intent import Identity
 from apis.meta import Manifest
@@ -10,8 +9,6 @@ from apis.problems import Blocked, Forbidden, Gone, ImpersonationDenied
 from apis.reasons import Reason
 from manager.dryrun.layer import Layer
 from manager.kube.interfaces import Actor, ClusterReader, Listing, Resource
-
-T = TypeVar("T")
 
 
 class Unreadable(Forbidden):
@@ -53,7 +50,7 @@ class UserReads(Layer):
         request = partial(self._below.list, resource, namespace, labels=labels, fields=fields, metadata=metadata)
         return await self._read(request, actor, "list", resource, namespace)
 
-    async def _read(
+    async def _read[T](
         self, request: Callable[..., Awaitable[T]], actor: Actor | None, verb: str, resource: Resource, namespace: str
     ) -> T:
         if actor is not None and actor.identity not in self._not_impersonated:

@@ -26,7 +26,7 @@ class ElectionGroup:
     families: frozenset[Family] = NATIVE
 
     @classmethod
-    def of(cls, kinds: Iterable[Kind] | None, families: frozenset[Family] = NATIVE) -> "ElectionGroup":
+    def of(cls, kinds: Iterable[Kind] | None, families: frozenset[Family] = NATIVE) -> ElectionGroup:
         """The group of the replicas that reconcile only these kinds. None means all kinds of their API groups."""
         if kinds is None:
             return cls(families=families)

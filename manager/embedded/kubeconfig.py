@@ -73,7 +73,7 @@ def _is_embedded_kubeconfig(path: Path) -> bool:
 def _read(path: Path) -> object:
     try:
         return yaml.safe_load(path.read_text())
-    except (OSError, UnicodeDecodeError, yaml.YAMLError):
+    except OSError, UnicodeDecodeError, yaml.YAMLError:
         return None  # missing, or not written by Copyhold
 
 

@@ -181,14 +181,14 @@ class ApiCluster:
 
     def pages(
         self, resource: Resource, namespace: str, *, labels: str, fields: str, metadata: bool, size: int = 0
-    ) -> AsyncGenerator[Listing, None]:
+    ) -> AsyncGenerator[Listing]:
         """The pages of one list. Raises Expired if the list must start again."""
         headers, usual = (_METADATA_LIST, PAGE) if metadata else (_JSON, OBJECTS_PAGE)
         return self._pages(resource, namespace, _selectors(labels, fields), headers, size or usual)
 
     async def _pages(
         self, resource: Resource, namespace: str, selected: dict[str, str], headers: str, size: int
-    ) -> AsyncGenerator[Listing, None]:
+    ) -> AsyncGenerator[Listing]:
         """The API server prepares the next page while the caller processes the previous one."""
         # Searches list the metadata of every kind. The user has not chosen the deprecated ones.
         request = replace(request_info("GET", resource, namespace), quiet=_METADATA_LIST in headers)
@@ -260,7 +260,7 @@ class ApiCluster:
         accepted: Callable[[], None],
         *,
         metadata: bool,
-    ) -> AsyncGenerator[Event, None]:
+    ) -> AsyncGenerator[Event]:
         """One watch request, which the server ends after `seconds`."""
         request = request_info("GET", resource, namespace)
         query = urlencode(

@@ -33,12 +33,12 @@ class Bounds:
     high: float
     at: float
 
-    def aged(self, at: float) -> "Bounds":
+    def aged(self, at: float) -> Bounds:
         """The bounds at a later time, widened by the possible drift."""
         apart = DRIFT * max(at - self.at, 0.0)
         return Bounds(self.low - apart, self.high + apart, at)
 
-    def within(self, other: "Bounds") -> "Bounds | None":
+    def within(self, other: Bounds) -> Bounds | None:
         """The intersection of two bounds, or None if they do not overlap."""
         low, high = max(self.low, other.low), min(self.high, other.high)
         return Bounds(low, high, other.at) if low <= high else None
@@ -93,6 +93,6 @@ def _seconds(date: str) -> float | None:
     """Seconds since 1970, or None for an invalid date (RFC 9110, 5.6.7). Cached, because many responses have the same date."""
     try:
         moment = parsedate_to_datetime(date)
-    except (ValueError, TypeError, IndexError):
+    except ValueError, TypeError, IndexError:
         return None
     return None if moment.tzinfo is None else moment.timestamp()

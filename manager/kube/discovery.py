@@ -249,7 +249,7 @@ class Discovery:
         """It is empty if it is absent, or if a minimal role may not read it. Discovery alone decides then."""
         try:
             document: dict[str, Any] = orjson.loads(await self._fetch(path, accept))
-        except (Forbidden, Gone):
+        except Forbidden, Gone:
             return {}
         return document
 

@@ -40,7 +40,7 @@ class DynamicClient:
     user: str = ""
     groups: tuple[str, ...] = ()
 
-    def of(self, user: str, groups: Iterable[str] = ()) -> "DynamicClient":
+    def of(self, user: str, groups: Iterable[str] = ()) -> DynamicClient:
         """A client for another user."""
         return replace(self, user=user, groups=tuple(groups))
 

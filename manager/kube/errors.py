@@ -176,7 +176,7 @@ def _seconds(value: Any) -> float | None:
     """The seconds of a Retry-After header. The date form is ignored, because API servers do not send it."""
     try:
         seconds = float(value)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return None
     return seconds if 0 < seconds < 86400 else None
 

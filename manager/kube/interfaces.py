@@ -113,9 +113,7 @@ class ClusterReader(Protocol):
 class Pager(Protocol):
     """A cluster that can also deliver a list page by page, so that the whole list is never in memory."""
 
-    def pages(
-        self, resource: Resource, namespace: str, *, labels: str, fields: str, metadata: bool
-    ) -> AsyncGenerator[Listing, None]:
+    def pages(self, resource: Resource, namespace: str, *, labels: str, fields: str, metadata: bool) -> AsyncGenerator[Listing]:
         """The pages of one list. Raises Expired if the list must start again."""
         ...
 

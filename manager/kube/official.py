@@ -82,7 +82,7 @@ class _Identity:
     certificate_files: tuple[object, object]
 
     @classmethod
-    def read(cls, configuration: Any, client: Any) -> "_Identity":
+    def read(cls, configuration: Any, client: Any) -> _Identity:
         """Runs the hook, which may block. Raises Invalid, Unavailable."""
         token = _validate_headers("api_key", {"authorization": key} if (key := _api_key(configuration)) else {})
         cookie = {"cookie": client.cookie} if client and client.cookie else {}

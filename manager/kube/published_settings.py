@@ -55,7 +55,7 @@ async def installed_namespace(reader: ClusterReader) -> str:
     """The controller's namespace according to its ClusterRoleBinding, or "" if that is unknown."""
     try:
         return controller_namespace(await read_binding(reader))
-    except (Forbidden, Gone):  # the roles are deleted already, or are from before the binding existed
+    except Forbidden, Gone:  # the roles are deleted already, or are from before the binding existed
         return ""
 
 
@@ -66,7 +66,7 @@ async def known_settings(reader: ClusterReader) -> tuple[str, Mapping[str, Any]]
         return Accounts().manager_namespace, {}
     try:
         return namespace, combine(await read_settings(reader, namespace)).values
-    except (Forbidden, Gone, Invalid):
+    except Forbidden, Gone, Invalid:
         return namespace, {}
 
 

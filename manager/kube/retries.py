@@ -5,14 +5,11 @@ These are the rules of client-go, plus a 429 without Retry-After, and a read tha
 
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import TypeVar
 
 from apis.problems import Problem
 from manager.kube.errors import is_status
 from manager.transport.connections import Dropped, Interrupted
 from manager.transport.endpoint import Response
-
-T = TypeVar("T")
 
 RETRIES = 10
 """How many times a request is retried."""
@@ -49,7 +46,7 @@ def _back_off(retries: int) -> float:
     return min(LAST, FIRST * 2.0**retries)
 
 
-async def retry_on(outdated: type[Problem], attempt: Callable[[], Awaitable[T]], attempts: int) -> T:
+async def retry_on[T](outdated: type[Problem], attempt: Callable[[], Awaitable[T]], attempts: int) -> T:
     """Repeat an attempt at once while it raises `outdated`. The problem of the last attempt is raised."""
     for _ in range(attempts - 1):
         with suppress(outdated):  # the next attempt reads the objects again

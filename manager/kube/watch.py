@@ -151,10 +151,10 @@ async def follow(
 class _Follower:
     """The steps of `follow`, and the state that it keeps between attempts."""
 
-    query: "_Query"
+    query: _Query
     view: View
-    reporter: "_StateReporter"
-    pauses: "_Pauses"
+    reporter: _StateReporter
+    pauses: _Pauses
     clock: Callable[[], float]
     paged: bool
     atomic: bool
@@ -213,7 +213,7 @@ class _Follower:
             return await view.turn(query.pages(query.cluster, view.resource, metadata=query.metadata))
         return view.replace(await query.list(view.resource, metadata=query.metadata))
 
-    async def _watch(self, attempt: "_Attempt") -> float:
+    async def _watch(self, attempt: _Attempt) -> float:
         """Run one watch request until it ends, and return its duration in seconds."""
         assert self.since is not None  # noqa: S101 - `_catch_up` has set it
         began = self.clock()
@@ -257,7 +257,7 @@ class _Follower:
             await self.pauses.back_off(self.failures)
         self.failures += 1
 
-    async def _after_problem(self, problem: Problem, attempt: "_Attempt") -> None:
+    async def _after_problem(self, problem: Problem, attempt: _Attempt) -> None:
         if isinstance(problem, Interrupted) and attempt.established:
             return
         self.failures += 1
@@ -319,7 +319,7 @@ class _Query:
     async def list(self, resource: Resource, *, metadata: bool) -> Listing:
         return await self.cluster.list(resource, self.namespace, labels=self.labels, fields=self.fields, metadata=metadata)
 
-    def pages(self, pager: Pager, resource: Resource, *, metadata: bool) -> AsyncGenerator[Listing, None]:
+    def pages(self, pager: Pager, resource: Resource, *, metadata: bool) -> AsyncGenerator[Listing]:
         return pager.pages(resource, self.namespace, labels=self.labels, fields=self.fields, metadata=metadata)
 
     def watch(self, resource: Resource, since: str, *, metadata: bool, accepted: Callable[[], None]) -> AsyncIterator[Event]:
@@ -327,7 +327,7 @@ class _Query:
             resource, self.namespace, labels=self.labels, fields=self.fields, since=since, metadata=metadata, accepted=accepted
         )
 
-    async def metadata_pages(self, resource: Resource) -> AsyncGenerator[Listing, None]:
+    async def metadata_pages(self, resource: Resource) -> AsyncGenerator[Listing]:
         if not isinstance(self.cluster, Pager):
             yield await self.list(resource, metadata=True)
             return

@@ -49,7 +49,7 @@ class View:
         if self.version and rewound(self.known or {}, self.version, page.items, page.resource_version):
             self.on_rewound()
 
-    async def compare(self, pages: AsyncGenerator[Listing, None]) -> tuple[str | None, bool]:
+    async def compare(self, pages: AsyncGenerator[Listing]) -> tuple[str | None, bool]:
         """The resourceVersion of a list if it equals the known objects, and whether it has a newer object."""
         known = self.known or {}
         count = 0
@@ -91,7 +91,7 @@ class View:
                 self.handler(Event("MODIFIED", item))
         return listing.resource_version
 
-    async def turn(self, pages: AsyncGenerator[Listing, None]) -> str:
+    async def turn(self, pages: AsyncGenerator[Listing]) -> str:
         """Deliver the differences of a list page by page, and return its resourceVersion. Deletions come last."""
         self.known = known = self.known or {}
         missing = dict(known)

@@ -50,7 +50,7 @@ async def _had_finalizer(cluster: OwnerCluster, parent: Parent) -> bool:
         before = {"resourceVersion": int(parent.resource_version) - 1, "resourceVersionMatch": "Exact"}
         try:
             listing = await cluster.get_raw(f"{path}?{urlencode(before | {'fieldSelector': f'metadata.name={parent.name}'})}")
-        except (Blocked, Expired, Gone, Invalid):  # the caller may not list, or the API server no longer has that revision
+        except Blocked, Expired, Gone, Invalid:  # the caller may not list, or the API server no longer has that revision
             break
         if not (items := orjson.loads(listing).get("items")):
             break
@@ -65,7 +65,7 @@ async def _is_unlinked(cluster: OwnerCluster, parent: Parent, records: Mapping[K
     async def read(record: Record) -> tuple[Record, Manifest | None]:
         try:
             return record, await read_metadata(cluster, resource_of(record), record.key, actor)
-        except (Blocked, Gone, Invalid):  # pruning reads the target again, and reports the problem
+        except Blocked, Gone, Invalid:  # pruning reads the target again, and reports the problem
             return record, None
 
     targets = [(record, found) for record, found in await gathered(read(one) for one in records.values() if one.uid) if found]

@@ -3,7 +3,7 @@
 import inspect
 import os
 from collections.abc import Mapping
-from typing import Protocol, TypeAlias
+from typing import Protocol
 
 from manager.kube.config import load
 from manager.kube.official import from_official
@@ -26,7 +26,7 @@ class ApiClient(Protocol):
         """The settings of the client."""
 
 
-ConfigSource: TypeAlias = str | os.PathLike[str] | ApiClient | Configuration | None
+type ConfigSource = str | os.PathLike[str] | ApiClient | Configuration | None
 """The types that `connect` accepts as `kubeconfig`."""
 
 

@@ -2,16 +2,14 @@
 
 from collections.abc import Iterable, Iterator
 from inspect import GEN_CREATED, getgeneratorstate, isgenerator
-from typing import Any, TypeVar
+from typing import Any
 
 from manager.library.errors import InvalidInput
-
-T = TypeVar("T")
 
 _OF_SEQUENCES: tuple[type, ...] = (type(iter([])), type(iter(())))
 
 
-def listed(values: Iterable[T], name: str) -> tuple[T, ...]:
+def listed[T](values: Iterable[T], name: str) -> tuple[T, ...]:
     """All values. Raises InvalidInput for an iterator that has been used, or that is empty and may have been."""
     iterator = iter(values)
     used = _is_used(iterator)

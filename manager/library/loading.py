@@ -98,7 +98,7 @@ async def _namespaces(cluster: Cluster, names: Iterable[str]) -> dict[str, Manif
     async def read(name: str) -> Manifest | None:
         try:
             return await cluster.get(NAMESPACES, "", name, metadata=True)
-        except (Forbidden, Invalid):  # a request for a target reports the cause, if it matters
+        except Forbidden, Invalid:  # a request for a target reports the cause, if it matters
             return {"metadata": {"name": name}}
 
     return {each["metadata"]["name"]: each for each in await asyncio.gather(*map(read, names)) if each is not None}

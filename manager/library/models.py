@@ -73,9 +73,9 @@ def _unmask(dumped: Any, original: Any) -> Any:
     if is_model(original):  # a model of another client, which the dump in Python mode leaves unchanged
         original = _convert(original)
     if isinstance(dumped, dict) and isinstance(original, dict) and len(dumped) == len(original):
-        return dict(zip(dumped, map(_unmask, dumped.values(), original.values()), strict=True))
+        return dict(zip(dumped, map(_unmask, dumped.values(), original.values(), strict=True), strict=True))
     if isinstance(dumped, list) and isinstance(original, Collection) and len(dumped) == len(original):
-        return list(map(_unmask, dumped, original))
+        return list(map(_unmask, dumped, original, strict=True))
     return dumped
 
 

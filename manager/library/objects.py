@@ -4,7 +4,7 @@ import math
 import re
 from collections.abc import Mapping
 from datetime import date
-from typing import Any, Protocol, TypeAlias
+from typing import Any, Protocol
 
 from pydantic import BaseModel
 
@@ -28,7 +28,7 @@ class _LightkubeResource(Protocol):
     _api_info: Any
 
 
-KubernetesObject: TypeAlias = Mapping[str, Any] | BaseModel | _Convertible | _LightkubeResource
+KubernetesObject = Mapping[str, Any] | BaseModel | _Convertible | _LightkubeResource
 """An owner or a target: a mapping, a pydantic model, or an object of the official client, kr8s or lightkube."""
 
 MAX_DEPTH = 100

@@ -95,6 +95,6 @@ async def _proof(cluster: ApiCluster, identity: Identity, uid: str, owner_path: 
         headers = await cluster.proving(uid) if identity == CALLER else cluster.acting(Actor(identity, uid))
         with suppress(Gone):  # `plan` accepts an owner that does not exist yet; the server has accepted the headers
             await cluster.get_raw(path, headers=headers)
-    except (Forbidden, Invalid):
+    except Forbidden, Invalid:
         return ""
     return headers

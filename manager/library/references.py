@@ -34,5 +34,5 @@ async def _is_outside(cluster: Cluster, target: Manifest, namespace: str) -> boo
     try:
         ref = check_document(target, "")
         return ref.namespace != namespace or not (await cluster.resource(ref.api_version, ref.kind)).namespaced
-    except (Blocked, Invalid):  # the planner reports it, and does not apply the target
+    except Blocked, Invalid:  # the planner reports it, and does not apply the target
         return False

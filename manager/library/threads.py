@@ -5,11 +5,9 @@ import threading
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Hashable
 from concurrent.futures import Future
 from contextlib import asynccontextmanager
-from typing import Any, TypeVar
+from typing import Any
 
 from manager.library.errors import InvalidInput
-
-T = TypeVar("T")
 
 CLOSED = "the connection is closed: use the manager inside the block of `copyhold.connect()`, and in the same process"
 
@@ -66,7 +64,7 @@ class LoopThread:
         started.set_result(asyncio.get_running_loop())
         await self._stop.wait()
 
-    def run(self, call: Coroutine[Any, Any, T]) -> T:
+    def run[T](self, call: Coroutine[Any, Any, T]) -> T:
         """The result of the coroutine. KeyboardInterrupt cancels it. Raises InvalidInput after `close`, and after a fork."""
         with self._lock:
             if self._closed or not self._thread.is_alive():
@@ -78,7 +76,7 @@ class LoopThread:
         finally:
             future.cancel()
 
-    async def _track(self, call: Coroutine[Any, Any, T]) -> T:
+    async def _track[T](self, call: Coroutine[Any, Any, T]) -> T:
         self._calls.add(task := asyncio.current_task())
         try:
             return await call

@@ -89,7 +89,8 @@ def awaits_review(permit: Manifest) -> bool:
 
 def was_withdrawn(permit: Manifest) -> bool:
     """Whether the requester ended the permit while it was waiting for a decision."""
-    before, last = ([{}, {}, *(status_of(permit).get("transitions") or ())])[-2:]
+    transitions: list[Manifest] = [{}, {}, *(status_of(permit).get("transitions") or ())]
+    before, last = transitions[-2:]
     undecided = before.get("type") in (None, Phase.CREATED, *UNDECIDED)
     return last.get("type") == Phase.EXPIRED and undecided and is_requester(permit, last.get("actor") or {})
 

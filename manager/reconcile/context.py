@@ -53,7 +53,7 @@ class Result:
         """Whether a full reconcile follows at once, which means that the work of this one is not complete."""
         return self.after.get(WHOLE) == 0.0
 
-    def merge(self, other: "Result") -> None:
+    def merge(self, other: Result) -> None:
         """Add the result of another step of the same reconcile."""
         for unit, seconds in other.after.items():
             self.requeue_after(unit, seconds)
@@ -132,7 +132,7 @@ class ReconcileContext:
     settings: ControllerSettings = field(default_factory=lambda: ControllerSettings(patience=0.0))  # a single call cannot wait
     impersonation: Impersonation | None = None  # only a controller checks it
 
-    def without_delay(self) -> "ReconcileContext":
+    def without_delay(self) -> ReconcileContext:
         """This context without `patience`: the delay in which another parent can adopt a target before its removal."""
         return replace(self, settings=replace(self.settings, patience=0.0))
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from itertools import chain
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from apis.intent import Identity
 from apis.meta import Key
@@ -25,15 +25,9 @@ def read_by_every_unit(sources: Iterable[Source]) -> dict[Source, frozenset[str]
     return dict.fromkeys(sources, frozenset({EVERY_UNIT}))
 
 
-T = TypeVar("T")
-
-
 class _OfItem(Protocol):
     @property
     def item(self) -> str: ...
-
-
-Entry = TypeVar("Entry", bound=_OfItem)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -80,7 +74,7 @@ class LastPlan:
         """The problems of all units."""
         return chain.from_iterable(self.problems.values())
 
-    def merged(self, proposal: Proposal, units: frozenset[str] | None, wanted: Set[Key]) -> "LastPlan":
+    def merged(self, proposal: Proposal, units: frozenset[str] | None, wanted: Set[Key]) -> LastPlan:
         """With the proposal in place of the earlier results for these units, or for all."""
         if units is None:
             kept = LastPlan()
@@ -115,7 +109,7 @@ class LastPlan:
         )
 
 
-def _replaced(
+def _replaced[Entry: _OfItem](
     by_unit: Mapping[str, Sequence[Entry]], planned: Set[str], new: Mapping[str, Sequence[Entry]]
 ) -> dict[str, Sequence[Entry]]:
     """The entries, with the `new` ones in place of those of the planned units and parts."""
@@ -128,7 +122,7 @@ def _replaced(
     return result
 
 
-def _without(by_unit: Mapping[str, T], units: Iterable[str]) -> dict[str, T]:
+def _without[T](by_unit: Mapping[str, T], units: Iterable[str]) -> dict[str, T]:
     rest = dict(by_unit)
     for unit in units:
         rest.pop(unit, None)

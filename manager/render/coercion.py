@@ -7,6 +7,8 @@ megabytes, so a short-lived child process reduces it to the paths that lead to s
     node: "" (a string) | {"r": name} | {"p": {field: node}, "a": node of other fields, "i": node of items}
 """
 
+from __future__ import annotations
+
 import asyncio
 import sys
 import time
@@ -44,7 +46,7 @@ class Schemas:
     In a preview, `fallback` has the kinds whose CRDs are not applied yet.
     """
 
-    def __init__(self, fetch: Fetch, clock: Callable[[], float] = time.monotonic, fallback: "Schemas | None" = None) -> None:
+    def __init__(self, fetch: Fetch, clock: Callable[[], float] = time.monotonic, fallback: Schemas | None = None) -> None:
         self._fallback = fallback
         self._fetch = fetch
         self._clock = clock
@@ -55,7 +57,7 @@ class Schemas:
         self._first_requested: OrderedDict[tuple[str, str], float] = OrderedDict()
         self._reading = asyncio.Lock()
 
-    async def coerce(self, ref: "Ref", manifest: "Manifest", scalars: "Sequence[Path]", source: str = "") -> "Manifest":
+    async def coerce(self, ref: Ref, manifest: Manifest, scalars: Sequence[Path], source: str = "") -> Manifest:
         """Return the manifest with the values at `scalars` converted to strings where the schema requires a string.
 
         Raises Invalid for an object in such a field, Unavailable while a new kind has no schema, and the errors of `fetch`.
@@ -70,7 +72,7 @@ class Schemas:
                 manifest = with_text(manifest, path)
         return manifest
 
-    async def nullable(self, ref: "Ref", manifest: "Manifest") -> "list[Path]":
+    async def nullable(self, ref: Ref, manifest: Manifest) -> list[Path]:
         """The paths of the nulls that the server would store. Raises like `coerce`."""
         if "." not in ref.group:  # the group of a CRD has a dot, and built-in kinds store no null
             return []
@@ -177,7 +179,7 @@ def reduce_schemas(document: Tree, place: str) -> Tree:
     return tree | {"nullable": nullable} if nullable else tree
 
 
-def is_string(tree: Tree, kind: str, path: "Path") -> bool:
+def is_string(tree: Tree, kind: str, path: Path) -> bool:
     """Return True if the kind's schema allows only a string at this path."""
     definitions = tree["definitions"]
     node: Any = {"r": tree["kinds"].get(kind, "")}
@@ -189,7 +191,7 @@ def is_string(tree: Tree, kind: str, path: "Path") -> bool:
     return bool(_resolve(node, definitions) == "")
 
 
-def _refuse_object(manifest: "Manifest", path: "Path", source: str) -> None:
+def _refuse_object(manifest: Manifest, path: Path, source: str) -> None:
     """Only `{{ namespace }}`, `{{ tenant }}` and `{{ parent }}` put a map at the path of a scalar."""
     value: Any = manifest
     with suppress(LookupError, TypeError):  # additionalMetadata may have replaced the field
@@ -202,12 +204,12 @@ def _refuse_object(manifest: "Manifest", path: "Path", source: str) -> None:
         raise Invalid(Reason.RENDER_FAILED, f"{source}{field}: the template returns a whole object, not a string: {remedy}")
 
 
-def with_text(manifest: "Manifest", path: "Path") -> "Manifest":
+def with_text(manifest: Manifest, path: Path) -> Manifest:
     """Return the manifest with the number or boolean at this path as its JSON text. Other values are unchanged."""
     first, rest = path[0], path[1:]
     try:
         value: Any = manifest[first]  # type: ignore[index]  # the path can pass through lists
-    except (LookupError, TypeError):
+    except LookupError, TypeError:
         return manifest
     made: Any = with_text(value, rest) if rest else _text(value)
     if made is value:

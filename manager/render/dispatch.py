@@ -80,7 +80,7 @@ class Dispatcher:
             worker = await self._worker_with_engines(needs)
             answer = await self._ask_regular(worker, frame)
             await self._release(worker, answer)
-        except (Ended, Overran):
+        except Ended, Overran:
             if self._spare is not None:
                 self._spare.exclude()
             raise

@@ -57,7 +57,7 @@ def fromjson(value: str) -> Any:
     """Parse a JSON text."""
     try:
         return orjson.loads(str.__str__(value))  # orjson rejects subclasses of str
-    except (TypeError, orjson.JSONDecodeError):
+    except TypeError, orjson.JSONDecodeError:
         raise BadArguments("fromjson: the value is not valid JSON") from None
 
 
@@ -104,7 +104,7 @@ def deterministic_uuid(*parts: Any) -> str:
     """The same UUID (version 5) for the same parts."""
     try:
         return str(uuid.uuid5(_UUIDS, json.dumps(parts, sort_keys=True)))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise BadArguments("deterministic_uuid: takes strings, numbers, lists and maps") from None
 
 

@@ -110,7 +110,7 @@ def _translation(found: re.Match[str], names: Names, literal: str) -> str:
     translator = _Translator(names, _open_blocks(found.string[: found.start()]))
     try:
         written = translator.statement(action)
-    except (_Untranslatable, IndexError):  # IndexError: the action ends too early
+    except _Untranslatable, IndexError:  # IndexError: the action ends too early
         if function := next((word for word in _TOKEN.findall(action) if word in OTHERWISE), None):
             return f"{_NOT_GO}: in place of `{function}`, use {OTHERWISE[function]}"
         return f"{_NOT_GO}: write `{{{{ a.b | filter(argument) }}}}`, `{{% if a %}}` and `{{% for x in a %}}`; {literal}"

@@ -366,7 +366,7 @@ def _compile(source: str, environment: ValueEnvironment, known: Names, *, typed:
         raise _syntax_error(message, error.lineno) from None
     except BadArguments as error:
         raise _syntax_error(str(error)) from None
-    except (RecursionError, SyntaxError, MemoryError):
+    except RecursionError, SyntaxError, MemoryError:
         raise _syntax_error("the template is nested too deeply") from None  # SyntaxError: Python's own limit of nested blocks
     except Exception:  # such as a number with more digits than Python converts
         raise _syntax_error("the template engine cannot compile this construct") from None

@@ -16,7 +16,7 @@ class RenderedText(str):
     uses_time = False  # the template has read the time, other than for the validity of a certificate
     uses_random = False
 
-    def __new__(cls, text: str, lines: Sequence[int] = (), inputs: int = 0) -> "RenderedText":
+    def __new__(cls, text: str, lines: Sequence[int] = (), inputs: int = 0) -> RenderedText:
         """Create the text, like `str`."""
         made = super().__new__(cls, text)
         made.lines = lines

@@ -40,7 +40,7 @@ class Worker:
         self.paused = False  # whether a long render waits in it
 
     @classmethod
-    async def start(cls, limits: wire.WorkerLimits) -> "Worker":
+    async def start(cls, limits: wire.WorkerLimits) -> Worker:
         """Start a process and wait until it is ready. Raises OSError, Ended and Overran."""
         process = await processes.start(
             sys.executable,
@@ -93,7 +93,7 @@ class Worker:
         except TimeoutError:
             await self._kill()
             raise Overran(bound) from None
-        except (OSError, EOFError, orjson.JSONDecodeError):
+        except OSError, EOFError, orjson.JSONDecodeError:
             await self._kill()
             raise Ended from None
         except BaseException:

@@ -51,7 +51,7 @@ class SpareWorker:
                     self._worker = await Worker.start(self._limits)
                 await self._worker.load(needs, self._limits)
                 answer = await self._worker.ask(frame, self._limits, SECONDS)
-            except (OSError, Ended, Overran):
+            except OSError, Ended, Overran:
                 self.exclude()
                 return None
             if answer["worn"]:

@@ -10,7 +10,7 @@ Each string is scanned once, so references inside a value are not expanded. An u
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import replace
-from typing import Any, TypeVar
+from typing import Any
 
 import orjson
 
@@ -25,8 +25,6 @@ _REFERENCE = re.compile(r"\$\$?\{(?:\{[^{}]*\}|[^{}]*)\}")
 
 _MARKS = tuple(map(chr, range(0xE000, 0xE100)))
 """Unicode private-use characters. One of them marks the references while the YAML is parsed."""
-
-What = TypeVar("What")
 
 
 class Substitution:
@@ -71,7 +69,7 @@ class Substitution:
             made[name] = self.tree(item, (*path, name))
         return made
 
-    def at(self, place: str, work: Callable[[str], What], source: str) -> What:
+    def at[What](self, place: str, work: Callable[[str], What], source: str) -> What:
         """Return `work(source)`, and add `place` to the message of a problem."""
         try:
             return work(source)

@@ -67,7 +67,7 @@ class Slot:
         except orjson.JSONDecodeError:  # `trim` has cut an escape sequence
             return self.text
 
-    def pieces(self) -> "Sequence[Part]":
+    def pieces(self) -> Sequence[Part]:
         """The result of `tojson` as its punctuation and its strings. Any other value is one piece."""
         if not self.json or self.yaml:
             return (self,)
@@ -84,7 +84,7 @@ class CheckedText(Tainted):
     __slots__ = ("parts",)
     parts: Sequence[Part]
 
-    def __new__(cls, text: str, parts: Sequence[Part] | None = None) -> "CheckedText":
+    def __new__(cls, text: str, parts: Sequence[Part] | None = None) -> CheckedText:
         """Without `parts`, the whole text is one value."""
         made = super().__new__(cls, text)
         made.parts = (Slot(str.__str__(text)),) if parts is None else parts

@@ -42,7 +42,7 @@ class Leaf:
 class Fields:
     """A map of which a key or a value is a template."""
 
-    entries: tuple[tuple[str | Leaf, "Node"], ...]
+    entries: tuple[tuple[str | Leaf, Node], ...]
     place: str
 
 
@@ -50,7 +50,7 @@ class Fields:
 class ListNode:
     """A list of which an item is a template."""
 
-    items: tuple["Node", ...]
+    items: tuple[Node, ...]
 
 
 Node = Static | Leaf | Fields | ListNode

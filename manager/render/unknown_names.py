@@ -151,7 +151,7 @@ def _walk(variables: Mapping[str, Any], steps: tuple[Step, ...]) -> list[Any]:
     for step in steps:
         try:
             values.append(values[-1][step])
-        except (LookupError, TypeError):  # a variable of a loop, or a chain that the template never evaluates
+        except LookupError, TypeError:  # a variable of a loop, or a chain that the template never evaluates
             values.append(_UNKNOWN)
     return values[1:]
 

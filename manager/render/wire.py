@@ -48,11 +48,11 @@ class WorkerLimits:
     short_steps: int = 500_000  # a Go template that needs more is a long render (`manager.render.long_renders`)
 
     @classmethod
-    def of(cls, settings: "ControllerSettings") -> "WorkerLimits":
+    def of(cls, settings: ControllerSettings) -> WorkerLimits:
         """The limits that the controller's settings choose."""
         return cls(template_steps=settings.max_template_steps)
 
-    def with_inputs(self, size: int) -> "WorkerLimits":
+    def with_inputs(self, size: int) -> WorkerLimits:
         """Return the limits for a job with inputs of this size. The limits apply to generated data, not to copied inputs."""
         return replace(self, inputs=size)
 

@@ -3,7 +3,6 @@
 from collections.abc import Awaitable, Callable
 from dataclasses import field
 from datetime import datetime
-from typing import Generic, TypeVar
 
 from apis.intent import Family
 from apis.meta import Key, Manifest, Ref
@@ -19,8 +18,6 @@ from manager.stakater.admission.hooks import name_of
 from manager.stakater.generated.store import RenderingStore
 from policy.kube.capabilities import Capabilities
 from policy.stakater.frozen import mode
-
-T = TypeVar("T")
 
 
 @value_class
@@ -49,7 +46,7 @@ def unenforced(plan_ctx: PlanContext, template: Manifest) -> bool:
     return name_of(Family.V2) in library(plan_ctx).unregistered and mode(template) == "strict"
 
 
-class TemplateLoop(StatusLoop[Key], Generic[T]):
+class TemplateLoop[T](StatusLoop[Key]):
     """The status loop for the Templates of one API group. `_noted` keeps a value until its Template is deleted."""
 
     workers = 4  # pulling a chart takes a while

@@ -89,7 +89,7 @@ class Bucket:
     tokens: float
     at: datetime
 
-    def filled(self, now: datetime) -> "Bucket":
+    def filled(self, now: datetime) -> Bucket:
         """The refilled bucket at `now`. If the clock went back, no tokens are added."""
         return Bucket(min(float(BURST), self.tokens + max(now - self.at, timedelta()) / REFILL), now)
 

@@ -165,7 +165,7 @@ class Client:
         timeout: float = TIMEOUT,
         read_timeout: float = READ_TIMEOUT,
         header_timeout: float | None = None,
-    ) -> "Stream":
+    ) -> Stream:
         """A GET whose response is read line by line: `async with client.stream(...) as stream: async for line in stream`.
 
         `timeout` limits the seconds until the headers arrive, and `read_timeout` the seconds between two reads. `header_timeout`
@@ -218,7 +218,7 @@ class Client:
             + body
         )
 
-    def _reserved_client(self) -> "Client":
+    def _reserved_client(self) -> Client:
         purpose = next(purpose for purpose in (URGENT, REVOKING, GRANTING) if purpose.get())
         if purpose not in self._reserved:
             other = Client(self.endpoint, connections=self._limit, spare=self._spare, gate=self._gate)

@@ -23,19 +23,19 @@ REST, REST_BYTES = 0.1, 1 << 17
 class Pool(Protocol):
     """The callbacks with which a connection reports to its pool."""
 
-    def joined(self, connection: "Connection") -> None:
+    def joined(self, connection: Connection) -> None:
         """The connection is open."""
         ...
 
-    def answered(self, connection: "Connection", future: asyncio.Future[Response], response: Response) -> None:
+    def answered(self, connection: Connection, future: asyncio.Future[Response], response: Response) -> None:
         """The response to a request is complete. The pool sets it as the result of the future."""
         ...
 
-    def free(self, connection: "Connection") -> None:
+    def free(self, connection: Connection) -> None:
         """The connection can take the next request."""
         ...
 
-    def lost(self, connection: "Connection") -> None:
+    def lost(self, connection: Connection) -> None:
         """The connection is closed."""
         ...
 

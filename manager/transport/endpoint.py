@@ -156,7 +156,7 @@ class Endpoint:
         """Whether the proxy forwards each request. HTTP proxies usually refuse a tunnel to a server without TLS."""
         return self.proxy is not None and not self.proxy.socks and self.tls is None
 
-    def through(self, proxy: Proxy | None) -> "Endpoint":
+    def through(self, proxy: Proxy | None) -> Endpoint:
         """The same server behind a proxy. An https:// proxy without TLS settings is verified against the system's roots."""
         if proxy is None:
             return self

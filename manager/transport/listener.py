@@ -50,12 +50,14 @@ class Listener(ABC):
     async def answer(self, received: Received) -> Answer:
         """The response to one request. A body that is too long arrives cut to `max_body` + 1 bytes."""
 
-    async def _listen(self, connection: type["Connection"], host: str, port: int, **tls: Any) -> int:
+    async def _listen(self, connection: type[Connection], host: str, port: int, **tls: Any) -> int:
         loop = asyncio.get_running_loop()
         self.web = web.Server(
             lambda request: cast(Connection, request.protocol).respond(request),
             # Always respond in HTTP/1.1. aiohttp would respond to a malformed request in HTTP/1.0.
-            request_factory=lambda message, *rest: web.BaseRequest(message._replace(version=HttpVersion11), *(*rest, loop)),
+            request_factory=lambda message, payload, protocol, writer, task: web.BaseRequest(
+                message._replace(version=HttpVersion11), payload, protocol, writer, task, loop
+            ),
             handler_cancellation=True,
         )
         where: dict[str, Any] = {"host": host, "port": port} if host else {"sock": all_addresses(port)}

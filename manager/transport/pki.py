@@ -33,7 +33,7 @@ class Pair:
         return (self.certificate + self.key).encode()
 
     @classmethod
-    def load(cls, kept: bytes) -> "Pair":
+    def load(cls, kept: bytes) -> Pair:
         """Parse the output of `dump`."""
         certificate, mark, rest = kept.decode().partition(END)
         return cls(certificate + mark, rest)

@@ -44,7 +44,7 @@ class Receiver:
         """Parse more data. Returns False for invalid HTTP/1.1 or an upgrade; the caller must then send REFUSAL and close."""
         try:
             self._parser.feed_data(data)
-        except (httptools.HttpParserUpgrade, httptools.HttpParserError):
+        except httptools.HttpParserUpgrade, httptools.HttpParserError:
             return False
         return True
 

@@ -13,7 +13,7 @@ def client_context(authorities: str | None = None, *, insecure: bool = False) ->
     """A context that trusts the certificates of a PEM bundle, or the system's roots. Raises ValueError as `trust` does."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     # Any certificate of the bundle is a trust anchor, also an intermediate CA or the server's own certificate.
-    # `ssl.create_default_context` is not used: from Python 3.13 on, it refuses a CA without a key identifier.
+    # `ssl.create_default_context` is not used, because it refuses a CA without a key identifier.
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     if insecure:
         context.check_hostname = False

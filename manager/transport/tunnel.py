@@ -51,7 +51,7 @@ async def open_tunnel(proxy: Proxy, transport: asyncio.Transport, reader: asynci
 async def _read_line(reader: asyncio.StreamReader) -> bytes:
     try:
         return await reader.readuntil(b"\n")
-    except (asyncio.IncompleteReadError, asyncio.LimitOverrunError):
+    except asyncio.IncompleteReadError, asyncio.LimitOverrunError:
         raise Refused("sent no valid response; check the scheme and the port in the proxy's URL") from None
 
 

@@ -57,12 +57,12 @@ class Backlog:
     later: frozenset[str] = frozenset()  # they follow when `current` is written
     growing: frozenset[str] = frozenset()  # they have new targets, and follow the check of the budget
 
-    def appended(self, units: Iterable[str]) -> "Backlog":
+    def appended(self, units: Iterable[str]) -> Backlog:
         """With more current units. In `shard_order`, a batch writes few TargetRecords."""
         current = dict.fromkeys((*self.current, *sorted(units, key=shard_order)))
         return replace(self, current=tuple(current))
 
-    def without(self, units: frozenset[str]) -> "Backlog":
+    def without(self, units: frozenset[str]) -> Backlog:
         """Without units that are about to be planned."""
         current = tuple(unit for unit in self.current if unit not in units)
         return Backlog(self.urgent - units, current, self.later - units, self.growing - units)

@@ -74,7 +74,7 @@ def chosen(name: str, overloads: Sequence[Overload], arguments: Sequence[Closure
     def choose(kinds: Any, values: list[Any]) -> tuple[Overload, list[Any]]:
         brought = [normal(value) for value in values]
         overload = _select_overload(name, overloads, brought)
-        if all(map(is_, brought, values)):
+        if all(map(is_, brought, values, strict=True)):
             known[kinds] = overload
         return overload, brought
 

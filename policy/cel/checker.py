@@ -17,7 +17,7 @@ SHOWN = 6  # the maximum number of overloads in a message
 class Checker:
     """Checks one tree. `visitors` maps each node class to the function that infers its type."""
 
-    def __init__(self, environment: Environment, visitors: "Visitors") -> None:
+    def __init__(self, environment: Environment, visitors: Visitors) -> None:
         self.environment = environment
         self._visitors = visitors
         self.checked = Checked()

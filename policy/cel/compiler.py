@@ -105,7 +105,7 @@ class Compiler:
         """The type of a node."""
         return self.checked.types[node.id]
 
-    def path(self, root: "Closure | str | int", fields: tuple[str, ...], at: int) -> Closure:
+    def path(self, root: Closure | str | int, fields: tuple[str, ...], at: int) -> Closure:
         """Return a closure that reads a chain of fields from a variable, a slot or another closure."""
         run = path(root, fields, self.source, at)
         self._paths[run] = (root, fields)

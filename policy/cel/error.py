@@ -8,7 +8,7 @@ class CelError(Exception):
     a message, and the compiler adds the position of the call. `others` are the remaining errors, in source order.
     """
 
-    def __init__(self, message: str, line: int = 0, column: int = 0, others: "tuple[CelError, ...]" = ()) -> None:
+    def __init__(self, message: str, line: int = 0, column: int = 0, others: tuple[CelError, ...] = ()) -> None:
         super().__init__(message)
         self.message = message
         self.line = line

@@ -25,7 +25,7 @@ def converted(name: str, source: SourceText, at: int) -> Closure:
     return run
 
 
-def path(root: "Closure | str | int", fields: tuple[str, ...], source: SourceText, at: int) -> Closure:
+def path(root: Closure | str | int, fields: tuple[str, ...], source: SourceText, at: int) -> Closure:
     """Build the closure that reads a chain of fields. The lookups are unrolled for common path lengths."""
 
     def slow(frame: Frame) -> Any:
@@ -44,7 +44,7 @@ def path(root: "Closure | str | int", fields: tuple[str, ...], source: SourceTex
     return _path_of_value(root, fields, source, at)
 
 
-def _read_root(root: "Closure | str | int", frame: Frame, source: SourceText, at: int) -> Any:
+def _read_root(root: Closure | str | int, frame: Frame, source: SourceText, at: int) -> Any:
     if isinstance(root, int):
         return frame[root]
     if isinstance(root, str):

@@ -204,5 +204,5 @@ def _zone(name: str) -> tzinfo:
         return UTC
     try:
         return ZoneInfo(name)
-    except (ZoneInfoNotFoundError, ValueError, OSError):  # OSError: the name is a directory in the zone database
+    except ZoneInfoNotFoundError, ValueError, OSError:  # OSError: the name is a directory in the zone database
         raise CelError("there is no such time zone") from None

@@ -13,7 +13,7 @@ class Type:
     """A type with its CEL name (`int`, `list`, `net.IP`) and its parameters. `variable` marks a type variable."""
 
     name: str
-    parameters: "tuple[Type, ...]" = ()
+    parameters: tuple[Type, ...] = ()
     variable: bool = False
 
     def __str__(self) -> str:

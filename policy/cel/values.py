@@ -85,7 +85,7 @@ class KeyedList(list[Any]):
         mine = {self.key(item): item for item in self}
         return all((key := self.key(item)) in mine and equal(mine[key], item, budget) for item in other)
 
-    def plus(self, other: Sequence[Any], budget: Budget) -> "KeyedList":
+    def plus(self, other: Sequence[Any], budget: Budget) -> KeyedList:
         """Merge the items of both lists by key."""
         budget.charge(CONTAINER + 2 * (len(self) + len(other)))
         merged = {self.key(item): item for item in self}

@@ -24,11 +24,11 @@ class Attempts:
     cause: str = ""  # the cause of the last failure after that time
     streaks: Mapping[str, Streak] = field(default_factory=dict)
 
-    def succeeded(self, name: str, now: float) -> "Attempts":
+    def succeeded(self, name: str, now: float) -> Attempts:
         """The state after a Lease was written."""
         return Attempts(now, written=True, streaks={other: each for other, each in self.streaks.items() if other != name})
 
-    def failed(self, name: str, cause: str, now: float, lease: float) -> "Attempts":
+    def failed(self, name: str, cause: str, now: float, lease: float) -> Attempts:
         """The state after a write has failed for a reason other than a conflict."""
         before = self.streaks.get(name)
         first = before.first if before is not None and now - before.last <= lease else now

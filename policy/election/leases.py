@@ -45,7 +45,7 @@ class Terms:
     forget: float = 60.0  # the Lease of a member that is silent for this long is deleted
 
     @classmethod
-    def of(cls, duration: float, deadline: float, retry: float) -> "Terms":
+    def of(cls, duration: float, deadline: float, retry: float) -> Terms:
         """The terms for client-go's lease duration, renew deadline and retry period. Raises ValueError.
 
         A replica has up to five Leases, so it renews them a little less often than client-go renews one.

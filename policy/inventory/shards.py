@@ -162,15 +162,15 @@ def _records(body: Manifest) -> list[Record]:
 
     for name in column.keys() & {"ref.name", "last_apply", "group_id", "basis"}:
         column[name] = list(map(intern, column[name]))
-    column["ref"] = list(map(Ref, *(column[f"ref.{each.name}"] for each in fields(Ref))))
-    column["policy"] = list(map(_policy, column["policy.creation"], column["policy.deletion"], flags))
+    column["ref"] = list(map(Ref, *(column[f"ref.{each.name}"] for each in fields(Ref)), strict=True))
+    column["policy"] = list(map(_policy, column["policy.creation"], column["policy.deletion"], flags, strict=True))
     column["seen"] = [seen and parse_seen(seen) for seen in column["seen"]]
     column["reason"] = list(map(parse_reason, column["reason"]))
     column |= {name: [value & bit != 0 for value in flags] for name, bit in _FLAGS.items()}
     if changes := body.get("changes"):
         column["change"] = _filled(changes, decode_change, [None] * len(flags))
     column |= {name: _filled(body[key], intern, [""] * len(flags)) for key, name in _SPARSE.items() if key in body}
-    return list(map(Record, *(column.get(each.name, repeat(each.default)) for each in fields(Record))))
+    return list(map(Record, *(column.get(each.name, repeat(each.default)) for each in fields(Record)), strict=False))
 
 
 def _filled(sparse: Iterable[tuple[int, Any]], parse: Callable[[Any], Any], defaults: Sequence[Any]) -> list[Any]:

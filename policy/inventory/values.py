@@ -35,14 +35,15 @@ def unreadable(what: str) -> Blocked:
 
 def encode_change(change: PendingChange) -> Manifest:
     """The stored form of a pending change."""
-    values = change._asdict() | {"next_parents": list(change.next_parents)}
+    values: Manifest = change._asdict() | {"next_parents": list(change.next_parents)}
     return non_empty(**{key: values[name] for name, key in _CHANGE_KEYS.items()})
 
 
 def decode_change(stored: Manifest) -> PendingChange:
     """Parse a pending change. Fields of a newer version are ignored."""
     known = {name: stored[key] for name, key in _CHANGE_KEYS.items() if key in stored}
-    return PendingChange(**known | {"next_parents": tuple(known.get("next_parents", ()))})
+    known["next_parents"] = tuple(known.get("next_parents", ()))
+    return PendingChange(**known)
 
 
 def with_until(record: Record, until: str) -> Record:

@@ -25,7 +25,7 @@ class Capabilities:
     kinds: frozenset[ServedKind]
     stale: frozenset[str] = frozenset()
 
-    def after(self, earlier: "Capabilities | None", *, edited: bool) -> "Capabilities":
+    def after(self, earlier: Capabilities | None, *, edited: bool) -> Capabilities:
         """The capabilities for a chart that has seen `earlier`.
 
         A chart drops its objects of a missing API, and discovery can be incomplete without saying so. An API therefore
@@ -35,6 +35,6 @@ class Capabilities:
         kept = {kind for kind in known if not edited or kind.group in self.stale}
         return Capabilities(self.version, self.kinds | kept)
 
-    def without(self, crds: Collection[str]) -> "Capabilities":
+    def without(self, crds: Collection[str]) -> Capabilities:
         """The capabilities before the CRDs with these names were installed."""
         return replace(self, kinds=frozenset(kind for kind in self.kinds if f"{kind.plural}.{kind.group}" not in crds))

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import lru_cache
 from operator import eq, ge, gt, le, lt, ne
-from typing import Any, TypeAlias
+from typing import Any
 
 from apis.values import value_class
 
@@ -51,7 +51,7 @@ class VisitBudget:
             raise TooMuch(f"the path visits more than {MAX_VISITS} values: name the fields on the way, or select fewer objects")
 
 
-Step: TypeAlias = Callable[[list[Any], VisitBudget], list[Any]]
+type Step = Callable[[list[Any], VisitBudget], list[Any]]
 
 
 @value_class

@@ -72,7 +72,7 @@ class Quantity:
         """-1, 0 or 1."""
         return (self.unscaled > 0) - (self.unscaled < 0)
 
-    def compare(self, other: "Quantity") -> int:
+    def compare(self, other: Quantity) -> int:
         """Compare the exact values. Returns -1, 0 or 1 for less, equal or greater."""
         if self.sign != other.sign:
             return 1 if self.sign > other.sign else -1
@@ -84,7 +84,7 @@ class Quantity:
         mine, theirs = (_in_units(each, low) for each in (self, other))
         return (mine > theirs) - (mine < theirs)
 
-    def add(self, other: "Quantity") -> "Quantity":
+    def add(self, other: Quantity) -> Quantity:
         """The exact sum, in the format of this one unless it is zero. Raises NotAQuantity when it has too many digits."""
         format_ = self.format if self.unscaled else other.format
         if not (self.big or other.big):
@@ -94,11 +94,11 @@ class Quantity:
         low = min(self.exponent, other.exponent)
         return Quantity(_in_units(self, low) + _in_units(other, low), low, format_, big=True)
 
-    def sub(self, other: "Quantity") -> "Quantity":
+    def sub(self, other: Quantity) -> Quantity:
         """The exact difference. See `add`."""
         return self.add(other.negated())
 
-    def negated(self) -> "Quantity":
+    def negated(self) -> Quantity:
         """The quantity with the opposite sign."""
         return Quantity(-self.unscaled, self.exponent, self.format, self.big)
 
@@ -117,7 +117,7 @@ class Quantity:
             base = float("inf") * self.sign
         return base if self.exponent == 0 else base * _power_of_ten(self.exponent)
 
-    def rounded_up(self, exponent: int) -> "Quantity":
+    def rounded_up(self, exponent: int) -> Quantity:
         """Rounded away from zero to a multiple of ten to the `exponent` (-3 for milli)."""
         if self.exponent >= exponent and not self.big:
             return self

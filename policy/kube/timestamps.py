@@ -16,7 +16,7 @@ def parse_time(text: str) -> datetime:
         if not _RFC3339.fullmatch(text):
             raise ValueError
         return datetime.fromisoformat(text.upper()).astimezone(UTC)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         raise ValueError("must be a time with its zone, such as 2026-08-31T10:00:00Z") from None
 
 

@@ -41,7 +41,7 @@ def is_still_rendered(stored: Sequence[Manifest], rendered: Sequence[Manifest], 
             return False
         return _matches(old, new, other, lambda *_: True)
 
-    return all(map(is_kept, stored, rendered, varied if len(varied) == len(rendered) else rendered))
+    return all(map(is_kept, stored, rendered, varied if len(varied) == len(rendered) else rendered, strict=True))
 
 
 def _matches(old: object, new: object, other: object, may_vary: Callable[[object, object], bool]) -> bool:

@@ -106,7 +106,7 @@ class Item:
         """The other parents whose inventories confirm this fact."""
         return tuple([peer.holding for peer in self.peers if proof in peer.proofs])
 
-    def with_proof(self, proof: Proof, *holdings: Holding) -> "Item":
+    def with_proof(self, proof: Proof, *holdings: Holding) -> Item:
         """The item in which the inventories of these parents confirm a fact."""
         peers = (replace(peer, proofs=peer.proofs | {proof}) if peer.holding in holdings else peer for peer in self.peers)
         return replace(self, peers=tuple(peers))
@@ -195,7 +195,7 @@ class Decision:
         assert source is not None  # noqa: S101 - an item is desired, recorded or both
         return source
 
-    def postponed(self, reason: Reason, message: str = "") -> "Decision":
+    def postponed(self, reason: Reason, message: str = "") -> Decision:
         """The Skip that takes the place of this decision while it waits."""
         return Decision(self.item, Verb.SKIP, reason, message, self.created)
 

@@ -55,7 +55,7 @@ class Drift:
     unknown: str
 
     @classmethod
-    def of(cls, generation: int, at: datetime, found: Mapping[Key, Difference], problems: Sequence[Problem]) -> "Drift":
+    def of(cls, generation: int, at: datetime, found: Mapping[Key, Difference], problems: Sequence[Problem]) -> Drift:
         """It keeps only the first names, because a parent may have 100,000 targets."""
         keys = {each: sorted(key for key, difference in found.items() if difference is each) for each in Difference}
         parts = (f"{counted(len(same), 'target')} {_WORDS[each]} ({_names(same)})" for each, same in keys.items() if same)

@@ -54,7 +54,7 @@ class Plan:
         """The decisions that write to a target."""
         return tuple(decision for decision in self.decisions if decision.writes)
 
-    def having(self, decisions: Iterable[Decision]) -> "Plan":
+    def having(self, decisions: Iterable[Decision]) -> Plan:
         """The plan with these decisions instead of its own."""
         return replace(self, decisions=tuple(decisions))
 

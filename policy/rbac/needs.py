@@ -43,7 +43,7 @@ class RoleScope(StrEnum):
     CLUSTER = "cluster"
     NAMESPACE = "namespace"
 
-    def resolved(self, account: Identity) -> "RoleScope":
+    def resolved(self, account: Identity) -> RoleScope:
         """The scope for a ServiceAccount. By default, only one that no team can use gets more than its parent names."""
         if self is not RoleScope.AUTO:
             return self

@@ -46,12 +46,12 @@ class Permission(NamedTuple):
         resource = f"{self.resource}.{self.group}".rstrip(".")
         return f"{self.verb} on {resource} {f'in namespace {self.namespace}' if self.namespace else 'in the whole cluster'}"
 
-    def broader(self) -> set["Permission"]:
+    def broader(self) -> set[Permission]:
         """The other permissions that include this one."""
         places = product((self.namespace, ""), (self.name, ""))
         return {self._replace(namespace=namespace, name=name) for namespace, name in places} - {self}
 
-    def is_among(self, granted: Collection["Permission"]) -> bool:
+    def is_among(self, granted: Collection[Permission]) -> bool:
         """Whether one of the granted permissions includes this one."""
         return self in granted or any(other in granted for other in self.broader())
 

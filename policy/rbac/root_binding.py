@@ -62,7 +62,7 @@ def with_root_binding(
     """
     name = role_name(parent)
     root = binding(name, "Role", account, parent.namespace)
-    role = rbac_object("Role", name, parent.namespace) | {"rules": []}
+    role: Manifest = rbac_object("Role", name, parent.namespace) | {"rules": []}
     found = {Ref.of(each).key: each for each in (role, root, *objects)}
     listed = [*found, *(Ref.of(each).key for each in watch)]
     found[Ref.of(root).key] = listing(root, listed) if complete else annotated(root, {ROLE_NAMESPACES: _UNKNOWN})

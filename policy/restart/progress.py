@@ -39,7 +39,7 @@ class Restart(NamedTuple):
     witnesses: str = ""  # until its wave has passed: how many workloads began to replace their Pods
 
     @classmethod
-    def of(cls, record: Record | None) -> "Restart":
+    def of(cls, record: Record | None) -> Restart:
         """The stored state. An unknown stage counts as done."""
         digest, stage, version, witnesses, *_ = f"{record.restart if record else ''}:::".split(":")
         return cls(digest, next((each for each in Stage if each == stage), Stage.DONE), version, witnesses)

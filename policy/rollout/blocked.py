@@ -24,7 +24,7 @@ class AccessWaves:
         """A new revision begins with its first wave again."""
         return self.started if self.revision == progress.digests.revision else frozenset()
 
-    def advanced(self, progress: Progress, fleet: Fleet, waiting: Units, requests: Requests, now: datetime) -> "AccessWaves":
+    def advanced(self, progress: Progress, fleet: Fleet, waiting: Units, requests: Requests, now: datetime) -> AccessWaves:
         """Start the next wave of the units that have `waiting` access, if it is due."""
         wave = next(fleet.waves(progress.pending if SHARED in waiting else waiting), None)
         if wave is None or _waits_for_user(progress, fleet, wave, requests):

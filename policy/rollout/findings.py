@@ -151,7 +151,7 @@ class Findings:
         self._maybe_withdrawn = []
         self._withdrawn_earlier = []
 
-    def revision(self, before: Progress, previous: "Findings | None" = None) -> Revision:
+    def revision(self, before: Progress, previous: Findings | None = None) -> Revision:
         """The revision that was planned. A unit that has joined the same scope since the `previous` findings does not wait."""
         changing = {path for path in self._groups if self._is_changing(path, before)}
         removals = self.withdrawn(before) + [record for record in self._withdrawn_earlier if record.unit in before.pending]
@@ -217,7 +217,7 @@ class Findings:
             return True
         return bool(self._changes.get(path) or self._specs[path].policy.condition)
 
-    def _has_same_output(self, before: Progress, previous: "Findings | None", outdated: frozenset[str]) -> bool:
+    def _has_same_output(self, before: Progress, previous: Findings | None, outdated: frozenset[str]) -> bool:
         if previous is None or previous._digest != before.digests.revision:
             return False
         same_units = outdated == before.pending & self.fleet.units

@@ -69,7 +69,7 @@ class Halt:
     groups: frozenset[str] = frozenset()
 
     @classmethod
-    def of(cls, stored: Manifest) -> "Halt":
+    def of(cls, stored: Manifest) -> Halt:
         """Read it from the status."""
         return cls(bool(stored.get("lasting")), **{name: frozenset(stored.get(name) or ()) for name in _LISTS})
 
@@ -77,7 +77,7 @@ class Halt:
         """The value for the status."""
         return {"lasting": self.lasting} | {name: sorted(values) for name in _LISTS if (values := getattr(self, name))}
 
-    def within(self, rendered: Rendered) -> "Halt":
+    def within(self, rendered: Rendered) -> Halt:
         """Drop the digests that have disappeared without a fix, so that a later change does not count as the fix.
 
         A further edit of a failed target's policy or metadata can still be the fix.
@@ -94,7 +94,7 @@ class Halt:
         """The waiting units whose digests are stored."""
         return frozenset(filter(None, map(_unit_of, self.failed)))
 
-    def with_other_changes(self, waiting: Iterable[str]) -> "Halt":
+    def with_other_changes(self, waiting: Iterable[str]) -> Halt:
         """The halt with the names of the waiting changes that are not among its failed targets."""
         return replace(self, others=_sample(sorted(set(waiting) - self.targets)))
 
@@ -131,7 +131,7 @@ class HaltingTargets:
     other_names: frozenset[str] = frozenset()  # they do not match, although one place can render several targets
 
     @classmethod
-    def among(cls, targets: Sequence[Target], names: frozenset[str]) -> "HaltingTargets":
+    def among(cls, targets: Sequence[Target], names: frozenset[str]) -> HaltingTargets:
         """Find the places of these names among the targets of some units."""
         places = frozenset(target.place for target in targets if target.name in names)
         return cls(names, places, frozenset(target.name for target in targets) - names)

@@ -60,7 +60,7 @@ class Requests:
     paused: bool = False
 
     @classmethod
-    def of(cls, annotations: Mapping[str, str]) -> "Requests":
+    def of(cls, annotations: Mapping[str, str]) -> Requests:
         """Read the annotations. Any value of the pause annotation pauses the rollout, except `false` and the empty string."""
         values = (annotations.get(key, "") for key in (RESUME_ROLLOUT, PROMOTE_ROLLOUT))
         resume, promote = (value if len(value) <= LONGEST_TOKEN else digest_of(value) for value in values)
@@ -87,7 +87,7 @@ class Progress:
     items: Items = field(default_factory=Items)
 
     @classmethod
-    def of(cls, status: Manifest) -> "Progress":
+    def of(cls, status: Manifest) -> Progress:
         """Read it from the status of a parent."""
         stored = current_rollout(status.get("rollout") or {})
         return cls(

@@ -3,7 +3,7 @@
 from collections.abc import Container, Mapping
 from dataclasses import field, fields, replace
 from datetime import datetime
-from typing import Any, TypeVar
+from typing import Any
 
 from pydantic.alias_generators import to_camel
 
@@ -38,7 +38,7 @@ class Backlog:
     superseded: bool = False
     unstarted: bool = False
 
-    def having(self, pending: Units) -> "Backlog":
+    def having(self, pending: Units) -> Backlog:
         """The backlog in which exactly these units wait."""
         return replace(
             self, pending=pending, first=self.first & pending, reverting=self.reverting & pending, joined=self.joined & pending
@@ -57,7 +57,7 @@ class UnitHealth:
     unstable: Mapping[str, datetime] = field(default_factory=dict)
     recovered: Mapping[str, datetime] = field(default_factory=dict)
 
-    def with_timers_of(self, units: Container[str]) -> "UnitHealth":
+    def with_timers_of(self, units: Container[str]) -> UnitHealth:
         """The health in which only these units keep their timers."""
         timers = self.unhealthy, self.unstable, self.recovered
         unhealthy, unstable, recovered = ({unit: at for unit, at in timer.items() if unit in units} for timer in timers)
@@ -130,15 +130,13 @@ class HistoryEntry:
     total: int = 0
 
 
-T = TypeVar("T")
-
 _STORED_AS = {"unchanged": "settled", "unit_baselines": "rosters", "ignore_list": "excused"}
 """The fields whose key in the status is not their own name."""
 
 _TIMERS = ("unhealthy", "unstable", "recovered")
 
 
-def read_section(section: type[T], stored: Manifest) -> T:
+def read_section[T](section: type[T], stored: Manifest) -> T:
     """Read one section from `status.rollout`."""
     values = {name: _parse(name, stored[key]) for name, key in _KEYS[section].items() if stored.get(key)}
     return section(**values)

@@ -95,7 +95,7 @@ class Slot(NamedTuple):
     namespace: str
 
     @classmethod
-    def of(cls, target: Desired | Record) -> "Slot":
+    def of(cls, target: Desired | Record) -> Slot:
         """An item that names another namespace withdraws its target from the previous one."""
         key = target.key
         return cls(target.unit, target.item, key.group, key.kind, key.namespace if target.item else "")

@@ -26,11 +26,11 @@ class Fleet:
     members: Mapping[Stage, Units]  # in the order of the stages
 
     @classmethod
-    def empty(cls, spec: Rollout) -> "Fleet":
+    def empty(cls, spec: Rollout) -> Fleet:
         """The fleet before the first plan."""
         return cls(spec, frozenset(), dict.fromkeys(_stages(spec), frozenset()))
 
-    def updated(self, planned: Collection[str], served: Mapping[str, Mapping[str, str]]) -> "Fleet":
+    def updated(self, planned: Collection[str], served: Mapping[str, Mapping[str, str]]) -> Fleet:
         """The fleet after a plan of some units. `served` has the labels of those that a group is rendered for."""
         found: dict[Stage, list[str]] = {stage: [] for stage in self.members}
         for unit, labels in served.items():

@@ -91,7 +91,7 @@ def field_set(paths: Iterable[Keys]) -> Manifest:
 def union(first: Manifest, second: Manifest) -> Manifest:
     """The union of two field sets. If one owns a map itself and the other owns keys in it, the key `.` keeps the map owned."""
     both = {key: union(first[key], second[key]) for key in first.keys() & second.keys()}
-    members = {key: both[key] | {".": {}} for key in both if both[key] and not (first[key] and second[key])}
+    members: Manifest = {key: both[key] | {".": {}} for key in both if both[key] and not (first[key] and second[key])}
     return first | second | both | members
 
 

@@ -35,11 +35,11 @@ class Lineage(NamedTuple):
         """Whether the target has a single source object."""
         return any(ancestor.startswith(_OBJECT) for ancestor in self.direct)
 
-    def is_detour_of(self, other: "Lineage") -> bool:
+    def is_detour_of(self, other: Lineage) -> bool:
         """Whether this copy gets the same original as the other one, through further copies."""
         return self.is_copy and other.is_copy and other.direct <= self.inherited
 
-    def joined(self, other: "Lineage") -> "Lineage":
+    def joined(self, other: Lineage) -> Lineage:
         """The lineage of a target that descends from both."""
         return Lineage(self.direct | other.direct, self.inherited | other.inherited, self.siblings & other.siblings)
 

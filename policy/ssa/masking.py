@@ -57,7 +57,7 @@ def _digest(key: bytes, secret: Ref, path: str, value: bytes) -> str:
 def _decode(value: Any) -> bytes:
     try:
         return base64.b64decode(value, validate=True)
-    except (TypeError, ValueError, binascii.Error):
+    except TypeError, ValueError, binascii.Error:
         return _plain(value)
 
 

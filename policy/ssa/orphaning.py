@@ -97,7 +97,7 @@ def locked_digest(found: Manifest) -> str:
     return digest_of([content, [[field, keys[field]] for field in sorted(named - guarding_fields(named))]])
 
 
-def _other_parents(manifest: Manifest, manager: str, exists: Callable[[str], bool]) -> tuple[list[Holding], "_RemainingParents"]:
+def _other_parents(manifest: Manifest, manager: str, exists: Callable[[str], bool]) -> tuple[list[Holding], _RemainingParents]:
     others = [hold for hold in observe(manifest).others(manager) if may_exist(hold.manager, exists)]
     return others, _RemainingParents(frozenset(hold.parent for hold in others), manifest["metadata"].get("annotations") or {})
 

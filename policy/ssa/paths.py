@@ -22,7 +22,7 @@ class FieldPath:
 
     def covers(self, place: Sequence[str | int]) -> bool:
         """Whether this path names that location, or one above it."""
-        return len(place) >= len(self.steps) and all(map(_fits, self.steps, place))
+        return len(place) >= len(self.steps) and all(map(_fits, self.steps, place, strict=False))
 
     def __str__(self) -> str:
         return "".join(map(_format_step, self.steps)).removeprefix(".")

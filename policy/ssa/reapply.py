@@ -39,7 +39,7 @@ class _FieldSets:
     kept: Manifest  # they stay even if the tool removes them
     owned: Manifest  # those of all field managers, which show the keys of a list
 
-    def below(self, key: str) -> "_FieldSets":
+    def below(self, key: str) -> _FieldSets:
         return _FieldSets(self.previous.get(key, {}), self.kept.get(key, {}), self.owned.get(key, {}))
 
 

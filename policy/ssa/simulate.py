@@ -179,5 +179,5 @@ def same(wanted: Any, live: Any) -> bool:
     if isinstance(wanted, dict) and isinstance(live, dict):
         return all(key in live and same(value, live[key]) for key, value in wanted.items())
     if isinstance(wanted, list) and isinstance(live, list):
-        return len(wanted) == len(live) and all(map(same, wanted, live))
+        return len(wanted) == len(live) and all(map(same, wanted, live, strict=True))
     return bool(wanted == live)

@@ -27,7 +27,7 @@ def stored_rows(found: Manifest, uid: str) -> Rows:
     """The record of a permit or a parent. It is empty if it is malformed, because release 0.5.0 did not guard all records."""
     try:
         return {(str(owner), tuple(field)): value for owner, field, value in _parsed(found, OVERRIDDEN_PREFIX + uid)}
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return {}
 
 
@@ -68,7 +68,7 @@ def _listed_fields(found: Manifest, uid: str) -> _Fields | None:
     """The fields that a permit has added or replaced. None if they are not known for this API version."""
     try:
         return frozenset(tuple(f"f:{key}" for key in path) for path in _parsed(found, ADDED_PREFIX + uid)[found["apiVersion"]])
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return None
 
 
@@ -76,7 +76,7 @@ def _shared_fields(found: Manifest, uid: str) -> _Fields | None:
     """The fields that clients had with the permit's value. Release 0.5.0 listed them on protected objects."""
     try:
         return frozenset(map(tuple, _parsed(found, SHARED_PREFIX + uid)))
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return None
 
 

@@ -160,7 +160,7 @@ def test_schema_shares_no_objects_between_fields() -> None:
 class Endless(Model):
     """A model that contains itself."""
 
-    inner: "Endless | None" = None
+    inner: Endless | None = None
 
 
 class Union(Model):

@@ -150,8 +150,6 @@ def _contains(live: Any, stored: Any) -> bool:
 def unpack(path: Path, folder: Path) -> tuple[list[Manifest], dict[str, bytes]]:
     """Extract a recorded folder, and return its objects and its facts, such as the CA."""
     with tarfile.open(path) as archive:
-        # Python has the filter since 3.11.4, and warns since 3.12 if none is set.
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(folder)
     with closing(sqlite3.connect(folder / "data" / "cluster.db")) as database:
         stored = [json.loads(body) for (body,) in database.execute("SELECT body FROM object")]

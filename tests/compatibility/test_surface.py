@@ -22,7 +22,7 @@ def has_name(module: str, name: str, parameters: str = "") -> bool:
     try:
         with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
             value = attrgetter(name)(import_module(module))
-    except (ImportError, AttributeError):
+    except ImportError, AttributeError:
         return False
     return accepts(value, parameters.split(",") if parameters else []) if parameters or inspect.isfunction(value) else True
 

@@ -29,8 +29,8 @@ REASONS = {
 }
 """The files that define the words of each place. If a word moves to another file, add that file to its place."""
 
-OTHER_WORDS = {"True", "False", "Unknown", "Secret", "ConfigMap", "ResourcePermitTemplate", "Fleet", "Progress"}
-"""Strings in these files that are statuses, kinds or names of classes."""
+OTHER_WORDS = {"True", "False", "Unknown", "Secret", "ConfigMap", "ResourcePermitTemplate"}
+"""Strings in these files that are statuses or kinds."""
 
 
 def _words(file: str) -> set[str]:

@@ -10,7 +10,6 @@ from contextlib import closing
 from dataclasses import asdict
 from functools import partial
 from queue import SimpleQueue
-from typing import TypeVar
 
 from tests.mutants.mutations import Mutant, digest, mutants_of, sample
 from tests.mutants.patching import statement_at
@@ -23,9 +22,6 @@ REQUIRED_PERCENT = 90
 SURVIVORS = ROOT / "tests" / "mutants" / "survivors.txt"
 PYTEST = ("--tier=test", "--hypothesis-profile=quick", "--tb=native", "--show-capture=no", "-v", "-pno:cacheprovider")
 
-Task = TypeVar("Task")
-Answer = TypeVar("Answer")
-
 
 class Pool:
     """Gives each task a free worker."""
@@ -37,7 +33,7 @@ class Pool:
         for worker in self.workers:
             self._free.put(worker)
 
-    def map(self, perform: Callable[[Worker, Task], Answer], tasks: Iterable[Task]) -> Iterator[Answer]:
+    def map[Task, Answer](self, perform: Callable[[Worker, Task], Answer], tasks: Iterable[Task]) -> Iterator[Answer]:
         def with_worker(task: Task) -> Answer:
             worker = self._free.get()
             try:

@@ -183,7 +183,7 @@ HOMES = st.builds(intent, st.just(ScopeKind.ALL_NAMESPACES), home=NAMES)
 def test_a_namespace_is_covered_exactly_when_it_is_a_unit(of: Intent, world: Tenancy) -> None:
     try:
         units = set(select(of, world, reserved=RESERVED).units)
-    except (Blocked, Unavailable):
+    except Blocked, Unavailable:
         units = set()
     spaces = units if of.scope.kind in (ScopeKind.NAMESPACE, ScopeKind.ALL_NAMESPACES) else set()
     for name in ("a", "b", "c", "kube-public", "copyhold-system", "unknown"):

@@ -133,7 +133,7 @@ def contains(whole: Any, part: Any) -> bool:
     if isinstance(part, dict):
         return isinstance(whole, dict) and all(contains(whole.get(key), value) for key, value in part.items())
     if isinstance(part, list):
-        return isinstance(whole, list) and len(whole) == len(part) and all(map(contains, whole, part))
+        return isinstance(whole, list) and len(whole) == len(part) and all(map(contains, whole, part, strict=True))
     return bool(whole == part)
 
 

@@ -20,7 +20,7 @@ class Refusing:
     def __init__(self, refuses: Callable[[Manifest], object], problem: Problem = TOO_LARGE) -> None:
         self.refuses, self.problem, self.count = refuses, problem, 0
 
-    def __call__(self, cluster: Any) -> "Refusing":
+    def __call__(self, cluster: Any) -> Refusing:
         """Wrap the controller's cluster."""
         self._cluster = cluster
         return self

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack
 from functools import partial
 from itertools import count
-from typing import Any, TypeAlias
+from typing import Any
 
 import pytest
 import uvloop
@@ -29,7 +29,7 @@ STRIDE = stride(11)
 LANES = 6
 """The number of scenarios that run in parallel, so that their waits overlap."""
 
-Story: TypeAlias = Any
+type Story = Any
 """A `CrashScenario` or a `PolicyScenario`. Each has its own type of chapters."""
 
 

@@ -10,7 +10,7 @@ from copy import copy
 from dataclasses import dataclass, field
 from pathlib import Path
 from time import monotonic, sleep
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 from urllib.parse import quote
 
 from tests.support.exchange import Closed, Exchange, lines, trusting
@@ -18,7 +18,6 @@ from tests.support.timeouts import scaled
 
 Manifest = dict[str, Any]
 Headers = list[tuple[str, str]]
-T = TypeVar("T")
 
 APPLY = "application/apply-patch+yaml"
 MERGE = "application/merge-patch+json"
@@ -317,7 +316,7 @@ def ref(api_version: str, kind: str, name: str, namespace: str | None = None) ->
     return {"apiVersion": api_version, "kind": kind, "metadata": metadata}
 
 
-def eventually(fn: Callable[[], T], timeout: float = 20) -> T:
+def eventually[T](fn: Callable[[], T], timeout: float = 20) -> T:
     """Poll `fn` with a growing interval until its result is truthy, and return that result.
 
     Until `timeout`, which is scaled for busy machines, a failed assertion or a missing field causes another attempt. A status is

@@ -5,7 +5,7 @@ import threading
 from collections.abc import Callable, Coroutine
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import urlsplit
 
 import uvloop
@@ -37,8 +37,6 @@ from tests.realserver.access import Access
 from tests.support.api import eventually
 from tests.support.rendering import Shared
 from tests.support.timeouts import scaled
-
-T = TypeVar("T")
 
 READS = frozenset({"GET", "WATCH"})
 
@@ -134,13 +132,13 @@ class RunningController:
         self._error: BaseException | None = None
         self.controller: Controller | None = None
 
-    def __enter__(self) -> "RunningController":
+    def __enter__(self) -> RunningController:
         return self.start()
 
     def __exit__(self, *_: object) -> None:
         self.stop()
 
-    def start(self) -> "RunningController":
+    def start(self) -> RunningController:
         """Start, and wait until the caches are synced."""
         self._ready.clear()
         self._thread = threading.Thread(target=self._run, name=f"manager {self.mark}", daemon=True)
@@ -160,7 +158,7 @@ class RunningController:
             if self._error is not None:
                 raise self._error
 
-    def restart(self) -> "RunningController":
+    def restart(self) -> RunningController:
         """Stop, and start again with empty caches."""
         self.stop()
         return self.start()
@@ -224,7 +222,7 @@ class RunningController:
         """True between start and stop."""
         return self._thread is not None
 
-    def call(self, work: Callable[[Controller], Coroutine[Any, Any, T]]) -> T:
+    def call[T](self, work: Callable[[Controller], Coroutine[Any, Any, T]]) -> T:
         """Run a coroutine in the controller's event loop."""
         assert self._loop is not None
         assert self.controller is not None

@@ -30,7 +30,7 @@ class NoFinalizers:
 
     failing = False
 
-    def __call__(self, cluster: Any) -> "NoFinalizers":
+    def __call__(self, cluster: Any) -> NoFinalizers:
         """Wrap the controller's cluster."""
         self._cluster = cluster
         return self

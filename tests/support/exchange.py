@@ -47,18 +47,9 @@ class Answer:
         return self.content.decode(errors="replace")
 
 
-class _TlsSocket(ssl.SSLSocket):
-    """Early releases of Python 3.11 leak the socket if a server that is being killed resets it before the handshake."""
-
-    def __del__(self) -> None:
-        self.close()
-
-
 def trusting(ca: Path) -> ssl.SSLContext:
     """A client's TLS context for this certificate authority."""
-    context = ssl.create_default_context(cafile=str(ca))
-    context.sslsocket_class = _TlsSocket
-    return context
+    return ssl.create_default_context(cafile=str(ca))
 
 
 class Exchange:

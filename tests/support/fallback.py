@@ -41,7 +41,7 @@ class FallbackWebhook:
     webhook: PermitWebhook
 
     @classmethod
-    def begin(cls, admin: Api, manager: Access) -> "FallbackWebhook":
+    def begin(cls, admin: Api, manager: Access) -> FallbackWebhook:
         """Start and register the webhook."""
         made = cls(admin, PermitWebhook(manager, policies=POLICIES).start())
         made.register()

@@ -14,7 +14,7 @@ other tests on a shared server cause no load.
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from typing import Any
 
 import orjson
 
@@ -22,8 +22,6 @@ from apis.meta import Manifest, text_at
 from apis.problems import Problem, Unavailable
 from manager.kube.client import ApiCluster, Operations
 from manager.kube.interfaces import Actor, Applied, Event, Listing, Resource
-
-T = TypeVar("T")
 
 READS = frozenset({"get", "list"})
 
@@ -66,12 +64,12 @@ Judge = Callable[[Call], Fault | None]
 # Faults.
 
 
-async def kill_before(faulty: "Faulty", _send: Send) -> None:
+async def kill_before(faulty: Faulty, _send: Send) -> None:
     """Kill the controller before the request is sent."""
     faulty.kill()
 
 
-async def kill_after(faulty: "Faulty", send: Send) -> None:
+async def kill_after(faulty: Faulty, send: Send) -> None:
     """Send the request, and kill the controller before it gets the response."""
     try:
         await send()
@@ -79,7 +77,7 @@ async def kill_after(faulty: "Faulty", send: Send) -> None:
         faulty.kill()
 
 
-async def lose_answer(_faulty: "Faulty", send: Send) -> None:
+async def lose_answer(_faulty: Faulty, send: Send) -> None:
     """Send the request, and lose the response."""
     try:
         await send()
@@ -91,7 +89,7 @@ async def lose_answer(_faulty: "Faulty", send: Send) -> None:
 def fail(problem: Problem) -> Fault:
     """Fail without sending the request."""
 
-    async def fault(_faulty: "Faulty", _send: Send) -> None:
+    async def fault(_faulty: Faulty, _send: Send) -> None:
         raise problem
 
     return fault
@@ -100,7 +98,7 @@ def fail(problem: Problem) -> Fault:
 def land_late(gate: asyncio.Event) -> Fault:
     """Time out, and send the request later, when `gate` opens."""
 
-    async def fault(faulty: "Faulty", send: Send) -> None:
+    async def fault(faulty: Faulty, send: Send) -> None:
         async def land() -> None:
             await gate.wait()
             await send()
@@ -169,7 +167,7 @@ class Faulty:
             raise asyncio.CancelledError  # during cleanup, a killed controller's `finally` must send nothing
         await asyncio.get_running_loop().create_future()
 
-    async def _pass(self, send: Callable[[], Awaitable[T]], verb: str, resource: Resource, *where: str, **what: Any) -> T:
+    async def _pass[T](self, send: Callable[[], Awaitable[T]], verb: str, resource: Resource, *where: str, **what: Any) -> T:
         await self._alive()
         namespace, name = where
         call = Call(len(self.calls) + 1, verb, resource, namespace, name, **what)

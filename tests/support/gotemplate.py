@@ -45,7 +45,7 @@ class Outcome:
 class Go:
     """A running program that executes templates."""
 
-    def __init__(self, process: "subprocess.Popen[str]") -> None:
+    def __init__(self, process: subprocess.Popen[str]) -> None:
         self._process = process
 
     def outcome(self, case: Case) -> Outcome:

@@ -121,7 +121,7 @@ class Scope:
     callable: int = 0  # how many templates may be called
     sprig: bool = False  # Sprig functions are available
 
-    def inner(self, *names: str, **changes: Any) -> "Scope":
+    def inner(self, *names: str, **changes: Any) -> Scope:
         """The scope of a block in this one."""
         return replace(self, variables=[*self.variables, *names], **changes)
 

@@ -43,15 +43,13 @@ class ScenarioStep:
     """An action, and the expected phase, access and audit trail after it."""
 
     title: str
-    act: "Callable[[PermitScenario], object]"
+    act: Callable[[PermitScenario], object]
     phase: str
     given: bool = False
     trail: tuple[Step, ...] = ()
     quiet: bool = False  # check here that a new controller writes nothing
 
-    def then(
-        self, title: str, act: "Callable[[PermitScenario], object]", phase: str, *steps: Step, **more: bool
-    ) -> "ScenarioStep":
+    def then(self, title: str, act: Callable[[PermitScenario], object], phase: str, *steps: Step, **more: bool) -> ScenarioStep:
         """The next step, whose audit trail extends this one."""
         return ScenarioStep(title, act, phase, trail=self.trail + steps, **more)
 

@@ -58,7 +58,7 @@ class PermitWebhook:
         self.bundle = ""
         self._certificates: LocalCertificates | None = None
 
-    def start(self) -> "PermitWebhook":
+    def start(self) -> PermitWebhook:
         """Listen, on the previous port if there was one."""
         if not self._thread.is_alive():
             self._thread.start()

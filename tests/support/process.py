@@ -131,7 +131,7 @@ def runs(pid: int) -> bool:
     """Whether a process with this ID exists and is not a zombie."""
     try:
         return _state(pid) != "Z"
-    except (FileNotFoundError, ProcessLookupError):  # the second, if the process is reaped between open and read
+    except FileNotFoundError, ProcessLookupError:  # the second, if the process is reaped between open and read
         return False
 
 

@@ -151,7 +151,7 @@ class Proxy:
         self._busy.add(task)
         try:
             await self._between(reader, writer)
-        except (OSError, asyncio.IncompleteReadError, ssl.SSLError):
+        except OSError, asyncio.IncompleteReadError, ssl.SSLError:
             pass  # one side has disconnected, so close the other too
         except asyncio.CancelledError:
             pass  # only `_close` cancels this task

@@ -2,16 +2,13 @@
 
 import os
 from collections.abc import Callable
-from typing import TypeVar
 
 import pytest
 
 from tests.support.programs import Unavailable
 
-T = TypeVar("T")
 
-
-def found(pytestconfig: pytest.Config, find: Callable[[], T]) -> T:
+def found[T](pytestconfig: pytest.Config, find: Callable[[], T]) -> T:
     """The result of `find`. If the program is unavailable, the test is skipped, or fails if CI is set."""
     if pytestconfig.getoption("tier") == "test":
         pytest.fail("`make test` needs only Python: give this test the marker `e2e`", pytrace=False)

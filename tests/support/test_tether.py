@@ -52,7 +52,7 @@ def descendants(pid: int) -> dict[int, str]:
     for child in children(pid):
         try:
             found |= {child: Path(f"/proc/{child}/cmdline").read_text().replace("\0", " "), **descendants(child)}
-        except (FileNotFoundError, ProcessLookupError):
+        except FileNotFoundError, ProcessLookupError:
             continue  # it ended while it was read
     return found
 

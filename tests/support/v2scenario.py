@@ -39,7 +39,7 @@ class World:
 class ScenarioStep:
     """An action and the expected state after it. `retry` is the documented retry delay in seconds."""
 
-    act: "Callable[[V2Scenario], object]"
+    act: Callable[[V2Scenario], object]
     world: World
     retry: float | None = None
 

@@ -5,7 +5,7 @@ runs:
   steps:
   - uses: actions/setup-python@a26af69be951a213d495a4c3e4e4022e16d87065 # v5.6.0
     with:
-      python-version: "3.13"
+      python-version-file: .python-version
   - uses: actions/setup-go@40f1582b2485089dde7abd97c1529aa768e1baff # v5.6.0
     with:
       go-version-file: tests/realserver/go.mod

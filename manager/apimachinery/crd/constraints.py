@@ -6,7 +6,7 @@ are kept because clients see them. As in that library, `anyOf` and `oneOf` repor
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeAlias
+from typing import Any
 
 from apis.values import value_class
 from manager.apimachinery.crd import formats
@@ -46,7 +46,7 @@ class _Result:
     def add(self, said: str, cause: Cause) -> None:
         self.causes.setdefault(said, cause)
 
-    def take(self, other: "_Result") -> None:
+    def take(self, other: _Result) -> None:
         for said, cause in other.causes.items():
             self.causes.setdefault(said, cause)
         self.passed += other.passed
@@ -73,14 +73,14 @@ class _Place:
             return self.base or NOWHERE
         return f"{self.base}.{below}" if self.base else below
 
-    def property(self, name: str) -> "_Place":
+    def property(self, name: str) -> _Place:
         known = self.known.key(name) if self.known and not self._type_meta(name) else None
         return replace(self, name=f"{self.name}.{name}" if self.name else name, known=known)
 
-    def entry(self, name: str) -> "_Place":
+    def entry(self, name: str) -> _Place:
         return replace(self, name=f"{self.name}.{name}", known=self.known.key(name) if self.known else None)
 
-    def item(self, place: int) -> "_Place":
+    def item(self, place: int) -> _Place:
         return replace(self, name=f"{self.name}[{place}]", known=self.known.index(place) if self.known else None)
 
     def _type_meta(self, name: str) -> bool:
@@ -345,7 +345,7 @@ def _bound(value: float, limit: float) -> float:
     return int(limit) if isinstance(value, int) else float(limit)
 
 
-_Limit: TypeAlias = Callable[[Mapping[str, Any], float, float, _Place, _Result], None]
+type _Limit = Callable[[Mapping[str, Any], float, float, _Place, _Result], None]
 
 _LIMITS: tuple[tuple[str, str, _Limit], ...] = (
     ("multipleOf", "MultipleOf", _multiple),
@@ -413,6 +413,6 @@ def _object(schema: Schema, value: Any, place: _Place, found: _Result) -> bool:
     return True
 
 
-_Validator: TypeAlias = Callable[[Schema, Any, _Place, _Result], bool]
+type _Validator = Callable[[Schema, Any, _Place, _Result], bool]
 
 _CHAIN: tuple[_Validator, ...] = (_type, _junctors, _string, _string_format, _number, _array, _enum, _object)

@@ -21,13 +21,13 @@ class Correlation:
         self._by_key: dict[Any, Any] | None = None
         self._equal: bool | None = None
 
-    def key(self, name: str) -> "Correlation | None":
+    def key(self, name: str) -> Correlation | None:
         """Return the pair for a field, or None if either value or the schema lacks the field."""
         if name not in self._below:
             self._below[name] = self._field(name)
         return self._below[name]
 
-    def index(self, place: int) -> "Correlation | None":
+    def index(self, place: int) -> Correlation | None:
         """Return the pair for a list item, or None if it has no old value."""
         if place not in self._below:
             self._below[place] = self._item(place)
@@ -42,13 +42,13 @@ class Correlation:
             self._equal = self._compare()
         return self._equal
 
-    def _field(self, name: str) -> "Correlation | None":
+    def _field(self, name: str) -> Correlation | None:
         if not isinstance(self.new, dict) or not isinstance(self.old, dict) or name not in self.new or name not in self.old:
             return None
         child = self.schema.child(name)
         return None if child is None else Correlation(self.new[name], self.old[name], child)
 
-    def _item(self, place: int) -> "Correlation | None":
+    def _item(self, place: int) -> Correlation | None:
         if not isinstance(self.new, list) or not isinstance(self.old, list) or self.schema.items is None:
             return None
         if self.schema.list_type != ListType.MAP or not self.schema.list_keys or place >= len(self.new):
@@ -84,7 +84,7 @@ def same(new: Any, old: Any) -> bool:
         case dict():
             return new.keys() == old.keys() and all(same(new[each], old[each]) for each in new)
         case list():
-            return len(new) == len(old) and all(map(same, new, old))
+            return len(new) == len(old) and all(map(same, new, old, strict=True))
     return bool(new == old)
 
 

@@ -5,14 +5,14 @@ Each schema node is compiled to a function once. For rare cases it returns False
 
 from collections.abc import Callable, Mapping
 from functools import lru_cache
-from typing import Any, TypeAlias
+from typing import Any
 
 from manager.apimachinery.crd import formats
 from manager.apimachinery.meta.schema import Schema
 from policy.cel.error import CelError
 from policy.cel.regex import pattern
 
-Test: TypeAlias = Callable[[Any], bool]
+type Test = Callable[[Any], bool]
 
 INT32, INT64 = 2**31, 2**63
 SHORT = 100  # the match result is cached for shorter strings

@@ -53,10 +53,10 @@ class _Node:
     schema: Schema
     resource: bool
     rules: tuple[_Rule, ...]
-    all_of: "tuple[_Node, ...]"
-    properties: "Mapping[str, _Node]"
-    additional: "_Node | None"
-    items: "_Node | None"
+    all_of: tuple[_Node, ...]
+    properties: Mapping[str, _Node]
+    additional: _Node | None
+    items: _Node | None
 
 
 @value_class
@@ -66,14 +66,14 @@ class _OldValue:
     own: Correlation | None = None
     above: Correlation | None = None
 
-    def key(self, name: str) -> "_OldValue":
+    def key(self, name: str) -> _OldValue:
         if self.own is None:
             return self
         if self.above is None and name in ("apiVersion", "kind"):
             return _OldValue()
         return _OldValue(self.own.key(name), self.own)
 
-    def index(self, place: int) -> "_OldValue":
+    def index(self, place: int) -> _OldValue:
         return self if self.own is None else _OldValue(self.own.index(place), self.own)
 
     @property
@@ -101,7 +101,7 @@ class _ObjectBudget:
         finally:
             self.left -= min(budget.spent, budget.limit)
 
-    def emptied(self, rule: "_Rule") -> str:
+    def emptied(self, rule: _Rule) -> str:
         """Empty the budget, so that no other rule runs, and return the message for the cancelled rule."""
         alone = self.left > 0
         self.left = -1
@@ -132,7 +132,7 @@ class _Site:
         """The type name that replaces the value in the message of a rule that fails to run."""
         return "object" if self.node.resource else self.node.schema.type
 
-    def under(self, name: str, path: str, node: _Node) -> "_Site":
+    def under(self, name: str, path: str, node: _Node) -> _Site:
         """A field, or an entry of a map."""
         old = self.old.get(name) if isinstance(self.old, dict) else None
         return _Site(node, self.value[name], old, path, self.known.key(name), self.purse)

@@ -93,7 +93,8 @@ def canonical(value: Any) -> Hashable:
             return tuple(map(canonical, value))
         case Optional():
             return Optional, value.present, canonical(value.value)
-    return type(value), value
+    kind: type = type(value)
+    return kind, value
 
 
 @lru_cache(maxsize=4096)

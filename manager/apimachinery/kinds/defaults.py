@@ -7,14 +7,14 @@ outside in, and in place, on an object that `codec.py` has just decoded and that
 from collections.abc import Callable, Mapping
 from copy import deepcopy
 from functools import cache
-from typing import Any, TypeAlias
+from typing import Any
 
 from apis.meta import Manifest
 from manager.apimachinery.kinds.codec import Entries, Pointer, SliceType, StructType, canonical_quantity, codec
 from policy.kube import quantity
 
-Setter: TypeAlias = Callable[[Any], None]
-Rule: TypeAlias = Mapping[str, Any] | Setter
+type Setter = Callable[[Any], None]
+type Rule = Mapping[str, Any] | Setter
 """Values for fields that are absent or empty, or a function that changes the object."""
 
 

@@ -3,20 +3,20 @@
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import field
 from datetime import datetime
-from typing import Any, TypeAlias
+from typing import Any
 
 from apis.meta import Manifest
 from apis.values import value_class
 from manager.apimachinery.kinds import names
 from manager.apimachinery.meta.status import Cause
 
-Make: TypeAlias = Callable[[Manifest, datetime], None]
+type Make = Callable[[Manifest, datetime], None]
 """Modifies a copy of a new object before validation."""
-Mend: TypeAlias = Callable[[Manifest, Manifest], None]
+type Mend = Callable[[Manifest, Manifest], None]
 """Modifies a copy of an updated object. The second argument is the old object."""
-Check: TypeAlias = Callable[[Manifest], Iterable[Cause]]
-CheckUpdate: TypeAlias = Callable[[Manifest, Manifest], Iterable[Cause]]
-Row: TypeAlias = Callable[[Manifest, datetime], list[Any]]
+type Check = Callable[[Manifest], Iterable[Cause]]
+type CheckUpdate = Callable[[Manifest, Manifest], Iterable[Cause]]
+type Row = Callable[[Manifest, datetime], list[Any]]
 
 NOWHERE: tuple[str, ...] = ()
 ALL_METADATA = ("labels", "annotations", "finalizers", "ownerReferences", "deletionTimestamp", "generation", "selfLink")

@@ -3,9 +3,8 @@
 import re
 from collections.abc import Callable
 from functools import lru_cache
-from typing import TypeAlias
 
-Rule: TypeAlias = Callable[[str], list[str]]
+type Rule = Callable[[str], list[str]]
 """Returns the error messages for a name. Do not modify the list, which is cached. For a `generateName`, see `generated`."""
 
 _KEPT = 4096

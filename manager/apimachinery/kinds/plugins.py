@@ -9,14 +9,14 @@
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import Any, TypeAlias
+from typing import Any
 
 from apis.meta import Manifest
 from manager.apimachinery.meta.status import ObjectName, StatusError, forbidden
 from policy.kube import quantity
 from policy.kube.quantity import Quantity
 
-Others: TypeAlias = Callable[[str], Iterable[Manifest]]
+type Others = Callable[[str], Iterable[Manifest]]
 """All stored objects of a resource (`limitranges`, `priorityclasses.scheduling.k8s.io`)."""
 
 _LIMITED = "kubernetes.io/limit-ranger"

@@ -1,12 +1,12 @@
 """Collects type errors and unknown fields while a request body is decoded into Go types."""
 
 from dataclasses import dataclass, field
-from typing import Any, Protocol, TypeAlias
+from typing import Any, Protocol
 
 MOST_UNKNOWN = 100
 """The maximum number of unknown fields that are reported."""
 
-At: TypeAlias = "tuple[At, str, str, str] | None"
+type At = tuple[At, str, str, str] | None
 """The position of a value: the parent position, the struct name, the Go name of the step and its JSON name.
 
 For a list item, the struct name and the Go name are empty, because Go's errors omit indexes.
@@ -36,7 +36,7 @@ class Reading:
     unknown: list[str] = field(default_factory=list)
     storing: bool = False
 
-    def wrong(self, value: Any, of: "GoType", at: At, *, literal: bool = False) -> None:
+    def wrong(self, value: Any, of: GoType, at: At, *, literal: bool = False) -> None:
         """Record a value of the wrong type. Only the first is reported. `literal` is set for a number that does not fit."""
         self.mismatch = self.mismatch or mismatch(value, of.name, at, literal=literal)
 
@@ -66,7 +66,7 @@ class Converting(Reading):
     https://pkg.go.dev/k8s.io/apimachinery/pkg/runtime#DefaultUnstructuredConverter
     """
 
-    def wrong(self, value: Any, of: "GoType", at: At, *, literal: bool = False) -> None:
+    def wrong(self, value: Any, of: GoType, at: At, *, literal: bool = False) -> None:
         """Record a value that cannot be converted."""
         del at, literal
         given = _GO.get(type(value), "<nil>")

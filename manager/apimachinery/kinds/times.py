@@ -20,7 +20,7 @@ def parse(text: str) -> datetime | None:
     zone = UTC if found[8] else _zone(found[9], int(found[10]), int(found[11]))
     try:
         return datetime(*(int(part) for part in found.groups()[:6]), micro, tzinfo=zone).astimezone(UTC)  # type: ignore[misc,arg-type]
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         # An invalid date such as February 30, or an offset that moves the time out of range.
         return None
 

@@ -4,14 +4,14 @@ As on the real server, an update repeats most warnings only if the template has 
 """
 
 from collections.abc import Callable, Iterator, Mapping
-from typing import Any, TypeAlias
+from typing import Any
 
 from apis.meta import Manifest
 from manager.apimachinery.kinds import names
 from manager.apimachinery.meta import causes
 from policy.kube import quantity
 
-Warn: TypeAlias = Callable[[Manifest], Iterator[str]]
+type Warn = Callable[[Manifest], Iterator[str]]
 
 _OLD_LABELS = {
     "beta.kubernetes.io/arch": ("v1.14", "kubernetes.io/arch"),

@@ -10,11 +10,11 @@ item>`, `i:<index>`. The key `.` makes the node itself a member. Trees are share
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
-from typing import Any, TypeAlias
+from typing import Any
 
 import orjson
 
-Tree: TypeAlias = dict[str, Any]
+type Tree = dict[str, Any]
 
 HERE = "."
 LEAF: Tree = {HERE: {}}
@@ -40,12 +40,12 @@ class FieldSet:
         self.fitting: object = None  # the type for which `typed.reconcile` last found no change
 
     @classmethod
-    def parse(cls, fields: Mapping[str, Any]) -> "FieldSet":
+    def parse(cls, fields: Mapping[str, Any]) -> FieldSet:
         """Parse a `fieldsV1`. Elements of an unknown kind are ignored. Raises BadFieldSet."""
         return _parse(orjson.dumps(fields))
 
     @classmethod
-    def of(cls, *paths: Iterable[str]) -> "FieldSet":
+    def of(cls, *paths: Iterable[str]) -> FieldSet:
         """Build a set from sequences of field names: `FieldSet.of(("status",), ("metadata", "labels"))`."""
         tree: Tree = {}
         for path in paths:
@@ -61,23 +61,23 @@ class FieldSet:
             self._json = _encode(self.tree)
         return self._json
 
-    def union(self, other: "FieldSet") -> "FieldSet":
+    def union(self, other: FieldSet) -> FieldSet:
         """Return the paths that are in either set."""
         return FieldSet(union(self.tree, other.tree))
 
-    def intersection(self, other: "FieldSet") -> "FieldSet":
+    def intersection(self, other: FieldSet) -> FieldSet:
         """Return the paths that are in both sets."""
         return FieldSet(intersection(self.tree, other.tree))
 
-    def difference(self, other: "FieldSet") -> "FieldSet":
+    def difference(self, other: FieldSet) -> FieldSet:
         """Return the paths that are not in `other`. Paths below a path of `other` are kept."""
         return FieldSet(difference(self.tree, other.tree))
 
-    def without(self, other: "FieldSet") -> "FieldSet":
+    def without(self, other: FieldSet) -> FieldSet:
         """Return the paths that are neither in `other` nor below one of its paths."""
         return FieldSet(without(self.tree, other.tree))
 
-    def leaves(self) -> "FieldSet":
+    def leaves(self) -> FieldSet:
         """Return the paths that have no other path below them."""
         return FieldSet(_leaves(self.tree))
 

@@ -1,10 +1,10 @@
 """Formats values as the real server prints its Go structs: every field, with Go's names and in Go's order."""
 
 from collections.abc import Callable, Mapping
-from typing import Any, TypeAlias
+from typing import Any
 
 _Raw = Mapping[str, Any]
-_Shape: TypeAlias = "tuple[str, str, Callable[[Any], Any]]"
+type _Shape = tuple[str, str, Callable[[Any], Any]]
 
 
 class Struct(dict[str, Any]):

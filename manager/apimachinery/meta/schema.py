@@ -23,9 +23,9 @@ class Schema:
     """One schema node. It is mutable only while it is built, because it may contain itself."""
 
     type: str = ""  # object, array, string, integer, number, boolean; "" is anything (or int-or-string, see below)
-    properties: dict[str, "Schema"] = field(default_factory=dict)
-    additional: "Schema | None" = None  # the values of a map with free keys
-    items: "Schema | None" = None
+    properties: dict[str, Schema] = field(default_factory=dict)
+    additional: Schema | None = None  # the values of a map with free keys
+    items: Schema | None = None
 
     # Server-side apply.
     list_type: ListType = ListType.ATOMIC
@@ -53,7 +53,7 @@ class Schema:
         """True for an object that allows only its declared fields."""
         return self.type == "object" and self.additional is None and not self.preserve_unknown and bool(self.properties)
 
-    def child(self, name: str) -> "Schema | None":
+    def child(self, name: str) -> Schema | None:
         """Return the node of a field, or None if the field is unknown."""
         return self.properties.get(name, self.additional)
 

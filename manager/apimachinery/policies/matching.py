@@ -34,7 +34,7 @@ class MatchRule:
     names: frozenset[str]
 
     @classmethod
-    def of(cls, manifest: Manifest) -> "MatchRule":
+    def of(cls, manifest: Manifest) -> MatchRule:
         """Read one rule."""
         resources = (each.partition("/") for each in manifest.get("resources") or ())
         return cls(
@@ -77,7 +77,7 @@ class Constraints:
     equivalent: bool
 
     @classmethod
-    def of(cls, manifest: Manifest) -> "Constraints":
+    def of(cls, manifest: Manifest) -> Constraints:
         """Parse the constraints. Raises ValueError for an unknown selector operator."""
         return cls(
             rules=tuple(map(MatchRule.of, manifest.get("resourceRules") or ())),

@@ -20,7 +20,7 @@ class OutOfBudget(Exception):
 class Computed(Protocol):
     """The expression of a policy variable."""
 
-    def compute(self, scope: "VariableScope") -> Any:
+    def compute(self, scope: VariableScope) -> Any:
         """Return the CEL value. Raises CelError."""
 
 

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from functools import wraps
 from inspect import getdoc
-from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec
+from typing import TYPE_CHECKING, Any, Concatenate
 
 import click
 
@@ -23,7 +23,6 @@ from policy.kube.timestamps import format_time, parse_time
 if TYPE_CHECKING:
     from apis.meta import Manifest
 
-P = ParamSpec("P")
 
 DONE, FAILED, USAGE, ABSENT, OVER = range(5)
 """The exit codes."""
@@ -71,7 +70,7 @@ class Access:
             yield Session(cluster, self.namespace or cluster.client.endpoint.namespace or HOME, now, program(), report_retry)
 
 
-def permit_command(command: Callable[Concatenate[Access, P], int]) -> Callable[..., None]:
+def permit_command[**P](command: Callable[Concatenate[Access, P], int]) -> Callable[..., None]:
     """Add the shared options and error handling to a permit command. A missing object exits with `ABSENT`."""
 
     @click.option("-n", "--namespace", default="", metavar="NAME", help="The namespace. Default: the namespace of the context.")

@@ -1,7 +1,5 @@
 """`copyhold permit approve`, `deny`, `expire` and `retry`: request a phase transition."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import click

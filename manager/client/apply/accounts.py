@@ -47,7 +47,7 @@ async def _is_allowed_by_hand(session: Session, parent: Parent, account: Identit
     try:
         controller = controller_account(await read_binding(session.cluster))
         return await is_allowed_for(session.cluster, controller, impersonating(account))
-    except (Forbidden, Gone):
+    except Forbidden, Gone:
         live = await session.read(parent)
         return live is not None and own_account(live) == account and ready_of(live.status).get("status") == "True"
 
@@ -150,7 +150,7 @@ async def check_users(session: Session, names: Sequence[str]) -> list[str]:
                     user = f"{subject['kind']} {subject['name']}"
                     cause = f"RoleBinding {binding['metadata']['name']} lets {user} use them, who may not write parents"
                     raise refusal(cause, "delete that binding, or add --force")
-    except (Forbidden, Unreadable):
+    except Forbidden, Unreadable:
         lack = "you may not list its RoleBindings, or create SubjectAccessReviews"
         return [f"the command has not checked who can use the ServiceAccounts in {ACCOUNTS_NAMESPACE}, because {lack}"]
     return []

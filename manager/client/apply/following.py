@@ -54,7 +54,7 @@ async def reconcile(
         first_answer = first_answer or monotonic()
         if follower.is_late or not any(map(gets_answers, follower.live)):
             return follower.outcomes
-        if rounds < min(len(parents), MAX_ROUNDS) and any(map(may_affect_others, before, follower.live)):
+        if rounds < min(len(parents), MAX_ROUNDS) and any(map(may_affect_others, before, follower.live, strict=False)):
             continue
         if not follower.has_unexpected_failure or monotonic() - first_answer >= PATIENCE:
             return follower.outcomes

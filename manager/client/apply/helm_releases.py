@@ -41,7 +41,7 @@ async def _containing(reader: ClusterReader, namespace: str, name: str, key: Key
     try:
         revisions = await reader.list(SECRETS, namespace, labels=f"owner=helm,name={name},status notin (superseded,uninstalled)")
         return "is part of" if any(_contains(revision, key) for revision in _current(revisions.items)) else ""
-    except (Problem, ValueError, zlib.error):  # the message of a parser could quote a Secret of the release
+    except Problem, ValueError, zlib.error:  # the message of a parser could quote a Secret of the release
         return "may be part of the unreadable"
 
 

@@ -204,6 +204,6 @@ async def end_with_parent(session: Session, roles: Objects) -> bool:
         patch = {"metadata": {"uid": manifest["metadata"]["uid"], "annotations": {ENDS_WITH_PARENT: "true"}}}
         try:
             await session.cluster.merge_patch(RBAC_RESOURCES[key.kind], key.namespace, key.name, patch)
-        except (Blocked, Gone, Invalid, Stale):  # a patch needs the permissions of the role, and a deletion does not
+        except Blocked, Gone, Invalid, Stale:  # a patch needs the permissions of the role, and a deletion does not
             is_complete = False
     return is_complete

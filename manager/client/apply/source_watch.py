@@ -20,7 +20,7 @@ async def polling_note(session: Session, source: Ref, parent: str, *, has_roles:
     try:
         controller = controller_account(await read_binding(session.cluster))
         is_watched = all([await is_allowed_for(session.cluster, controller, attributes | {"verb": verb}) for verb in WATCHING])
-    except (Forbidden, Gone):  # the published settings are the next best evidence
+    except Forbidden, Gone:  # the published settings are the next best evidence
         is_strict = is_secret and session.planner.settings.source_watcher is not None
         is_watched = not is_strict or (has_roles and bool(source.name))
     if is_watched:

@@ -3,7 +3,6 @@
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import field
-from typing import TypeVar
 
 import orjson
 
@@ -27,8 +26,6 @@ from policy.apply.offer import is_offer
 from policy.apply.planned_state import check_as_planned
 from policy.rbac.generated import FINALIZER, is_generated
 from policy.rbac.permissions import BINDINGS
-
-T = TypeVar("T")
 
 CREATE_ONLY = "1"
 """An apply with this resourceVersion fails if the object exists."""
@@ -131,7 +128,7 @@ async def delete_generated(cluster: Cluster, key: Key, live: Manifest) -> list[s
     return others
 
 
-async def retried(attempt: Callable[[], Awaitable[T]]) -> T:
+async def retried[T](attempt: Callable[[], Awaitable[T]]) -> T:
     """Repeat a read and a write that is bound to its version, while other clients write in between."""
     for _ in range(ATTEMPTS - 1):
         with suppress(Stale):  # the next attempt reads the object again

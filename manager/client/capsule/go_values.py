@@ -41,8 +41,8 @@ class Value:
     binding: Binding = Binding.ATOM
     defined: bool = True  # false if it can be undefined, which Jinja2 notices only when the value is used
     nil: bool = False  # where Jinja2 has an undefined value, Go has nil and no error
-    members: Mapping[str, "Value"] | None = None  # for the maps that only Capsule has, such as the root
-    rest: "Value | None" = None  # the map that has the other members
+    members: Mapping[str, Value] | None = None  # for the maps that only Capsule has, such as the root
+    rest: Value | None = None  # the map that has the other members
     found: str = ""  # for a list of the context: the expression that also accepts an empty list
     literal: Any = None
     before: str = ""  # the text that `nindent` writes before the value
@@ -58,11 +58,11 @@ class Value:
             raise Unconvertible("Jinja2 has no such map: read its fields one by one")
         return self.code if self.binding <= binding else f"({self.code})"
 
-    def tested(self) -> "Value":
+    def tested(self) -> Value:
         """The value for a place where Go accepts nil."""
         return Value(f"{self.within(Binding.FILTER)} | default(none)", self.schema, Binding.FILTER) if self.nil else self
 
-    def member(self, name: str, *, nil: bool = False) -> "Value":
+    def member(self, name: str, *, nil: bool = False) -> Value:
         """The field `name`. With `nil`, as Go's `index` reads it."""
         if self.members is not None:
             if member := self.members.get(name):
@@ -77,7 +77,7 @@ class Value:
             raise Unconvertible(f"Jinja2 would read a method if `{name}` is missing: rename it, or list it under `required`")
         return Value(self.within(Binding.ATOM) + names.field(name), schema, defined=required, nil=nil and not required)
 
-    def item(self, code: str, *, defined: bool = True) -> "Value":
+    def item(self, code: str, *, defined: bool = True) -> Value:
         """An item of this list or a value of this map, which `code` reads."""
         schema = self.schema.get("items" if self.type == "array" else "additionalProperties")
         if not isinstance(schema, dict) or self.schema.get("properties"):

@@ -254,7 +254,7 @@ class _Runner:
         if step.edit is not None:
             return [partial(self._edit, step.edit, client, step.manager)]
         if step.delete:
-            return [lambda ref=place.ref: client.delete(ref) for place in step.delete]  # type: ignore[misc]
+            return [lambda ref=place.ref: client.delete(ref) for place in step.delete]
         how = partial(self._apply, client=client, manager=step.manager, force=step.force)
         return [partial(how, one) for one in self.example.applied[number]]
 
@@ -321,7 +321,7 @@ class _Runner:
     async def _exists(self, ref: Ref) -> bool:
         try:
             return await self.client.read(ref) is not None
-        except (Gone, Blocked):
+        except Gone, Blocked:
             return False
 
 

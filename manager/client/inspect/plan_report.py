@@ -80,7 +80,7 @@ class PlannedTarget:
     decision: Decision
     preview: Preview
     waits: tuple[Wait, ...] = ()  # when it happens, such as "in wave 3" and "after a confirmation"
-    later: "PlannedTarget | None" = None  # for a Skip with `waits`: what happens after them
+    later: PlannedTarget | None = None  # for a Skip with `waits`: what happens after them
     granted: tuple[str, ...] = ()  # the subjects that a binding gains, such as "User alice"
     revoked: tuple[str, ...] = ()  # the subjects that it loses, even if the write itself fails or waits
     old_role: str = ""  # the name of the role that the `revoked` subjects lose
@@ -104,7 +104,7 @@ class PlannedTarget:
         return list(dict.fromkeys(wait.end for wait in self.waits))
 
     @property
-    def outcome(self) -> "PlannedTarget":
+    def outcome(self) -> PlannedTarget:
         """What happens after all waits."""
         return self.later or self
 

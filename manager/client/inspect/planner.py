@@ -55,7 +55,7 @@ class Planner:
         """The configured ServiceAccounts."""
         return self.settings.accounts
 
-    def with_accounts(self, accounts: Accounts) -> "Planner":
+    def with_accounts(self, accounts: Accounts) -> Planner:
         """This planner with other ServiceAccounts."""
         return replace(self, settings=replace(self.settings, accounts=accounts))
 

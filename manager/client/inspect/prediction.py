@@ -43,7 +43,7 @@ class Prediction:
     staying: Set[Key] = frozenset()  # the wanted targets that the proposal leaves out
 
     @classmethod
-    async def of(cls, plan_ctx: PlanContext, parent: Parent, stored: Mapping[Key, Record], now: datetime) -> "Prediction":
+    async def of(cls, plan_ctx: PlanContext, parent: Parent, stored: Mapping[Key, Record], now: datetime) -> Prediction:
         """Start from the stored records, after applying any change to Orphan and any confirmation."""
         matched, unmatched = await match_orphans(plan_ctx, parent, stored, now)
         records = RecordIndex({**stored, **matched})

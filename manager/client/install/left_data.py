@@ -24,7 +24,7 @@ class LeftData:
     namespace: str = ""  # the only one that was searched
     kept: Mapping[Key, Sequence[Key]] = field(default_factory=dict)  # see `kept_containers`; they are not among `objects`
 
-    def of(self, parent: Parent) -> "LeftData":
+    def of(self, parent: Parent) -> LeftData:
         """The part that the parents with this name have left."""
         return replace(self, objects=[each for each in self.objects if each.parent.ref.key == parent.ref.key])
 

@@ -29,7 +29,7 @@ class Leftovers:
     own: Collection[Key] = ()
     is_administrator: bool = False
 
-    def of(self, parent: Parent) -> "Leftovers":
+    def of(self, parent: Parent) -> Leftovers:
         """The part that the parents with this name have left."""
         named = (
             replace(each, parents=tuple(one for one in each.parents if one.ref.key == parent.ref.key)) for each in self.locked

@@ -49,7 +49,7 @@ async def obstacles(cluster: ApiCluster, namespace: str, parents: Sequence[Paren
 async def _controllers(cluster: ApiCluster, namespace: str) -> list[PublishedSettings]:
     try:
         return await read_settings(cluster, namespace)
-    except (Forbidden, Gone, Invalid):  # a guess could refuse an uninstall that would work
+    except Forbidden, Gone, Invalid:  # a guess could refuse an uninstall that would work
         return []
 
 

@@ -59,7 +59,7 @@ class AuditLog:
     def _text_before_damage(self, path: str) -> Iterator[str]:
         try:
             yield from text_of(path)
-        except (EOFError, zlib.error, gzip.BadGzipFile):
+        except EOFError, zlib.error, gzip.BadGzipFile:
             self.damaged.append(f"{name_of(path)} is a damaged gzip file")
         except UnicodeError:
             self.damaged.append(f"{name_of(path)} has a damaged encoding")

@@ -17,7 +17,7 @@ async def preset_for(reader: ClusterReader, actors: Iterable[Manifest]) -> Prese
         return NO_PRESET
     try:
         controllers = await read_settings(reader, controller_namespace(await read_binding(reader)))
-    except (Forbidden, Gone, Invalid):
+    except Forbidden, Gone, Invalid:
         return NO_PRESET  # a permit that was requested under a preset has `sharedUid` itself
     preset: Preset = combine(controllers).values.get("platform", NO_PRESET)
     return preset

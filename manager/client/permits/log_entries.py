@@ -160,7 +160,7 @@ def _json_values(text: _Text) -> Iterator[Entry]:
 def _json_value(text: _Text) -> object:
     try:
         return text.value()
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         _skip_value(text)
         return None
 
@@ -178,7 +178,7 @@ def _yaml_documents(text: _Text) -> Iterator[Entry]:
         try:
             documents = parse("", text.through(end).removeprefix(_BOM), LONGEST_ENTRY)
             yield from (Entry(line, document) for _, document in documents)
-        except (Invalid, UnicodeError):
+        except Invalid, UnicodeError:
             yield Entry(line, None)
 
 
@@ -194,5 +194,5 @@ def _csv_rows(text: _Text) -> Iterator[Entry]:
         try:
             if any(cells := next(rows, [])):
                 yield Entry(line, dict(zip(columns, cells, strict=True)))
-        except (csv.Error, ValueError):
+        except csv.Error, ValueError:
             yield Entry(line, None)

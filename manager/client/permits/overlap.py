@@ -33,5 +33,5 @@ async def wait_until_rendered(connection: Session, permit: Manifest) -> Manifest
     try:
         async with asyncio.timeout(RENDER_SECONDS):
             return await watch_until(connection, permit, lambda seen: phase_of(seen) != Phase.CREATED or bool(obstacle(seen)))
-    except (TimeoutError, Problem):  # the request has succeeded, and its template and parameters can still be compared
+    except TimeoutError, Problem:  # the request has succeeded, and its template and parameters can still be compared
         return permit

@@ -53,7 +53,7 @@ class Checker:
         try:
             row = row_of(permit)
             errors = check_entries(permit, dict(self.keys))[0] if self.keys else []
-        except (AttributeError, LookupError, TypeError, ValueError):
+        except AttributeError, LookupError, TypeError, ValueError:
             return Checked(None, Trail.FAILED, "its spec or status is damaged, so it is not listed: use another export of it")
         if errors:
             return Checked(row, Trail.FAILED, UNKNOWN_KEY if lacks_only_keys(permit, dict(self.keys)) else str(errors[0]))

@@ -3,12 +3,10 @@
 import asyncio
 from collections.abc import Callable
 from functools import cached_property
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 from weakref import WeakValueDictionary
 
 from apis.meta import Manifest
-
-T = TypeVar("T")
 
 
 class _Interned(dict[str, Any]):
@@ -37,7 +35,7 @@ def interned(read: Manifest) -> _Interned:
     return kept if kept == own else own
 
 
-async def derived(read: Manifest, function: Callable[[Manifest], T]) -> T:
+async def derived[T](read: Manifest, function: Callable[[Manifest], T]) -> T:
     """The result of a pure function. It is computed once, in a thread, and kept as long as a watch keeps the object."""
     results = interned(read).results
     if function not in results:

@@ -174,7 +174,7 @@ class Provider:
         response = await self._issuer.send(address)
         try:
             return KeySet.import_key_set(cast(KeySetSerialization, json_of(response)))
-        except (JoseError, KeyError, TypeError, ValueError):
+        except JoseError, KeyError, TypeError, ValueError:
             raise _failure(response, "the provider sent no valid signing keys", "check its jwks_uri") from None
 
     def _verify(self, token: str, keys: KeySet, nonce: str) -> dict[str, Any]:
@@ -194,7 +194,7 @@ class Provider:
         except ClaimError as error:
             remedy = _CLAIM_REMEDIES.get(error.claim, "check the client's settings at the provider")
             raise Forbidden(f"the claim `{error.claim}` of the ID token is wrong or missing; {remedy}") from None
-        except (JoseError, TypeError, ValueError):
+        except JoseError, TypeError, ValueError:
             why = "the ID token has no valid signature of the provider's current keys"
             raise Forbidden(f"{why}; the client must use one of {', '.join(_ALGORITHMS)}") from None
         return claims

@@ -5,7 +5,7 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import field
 from math import ceil
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from aiohttp import web
 from yarl import URL
@@ -15,8 +15,6 @@ from apis.reasons import Reason
 from apis.values import value_class
 from manager.client.web.rendering import html
 from manager.client.web.viewer import Viewer
-
-T = TypeVar("T")
 
 ROWS = 50
 NAMESPACE = "[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?"
@@ -30,7 +28,7 @@ def http_status(problem: Problem) -> int:
 
 
 @value_class
-class Slice(Generic[T]):
+class Slice[T]:
     """A part of a long list, and the links to its neighbours."""
 
     shown: Sequence[T]
@@ -111,7 +109,7 @@ class Page:
         query = {name: value for name, value in {**self.request.query, **changes}.items() if value}
         return str(URL.build(path=self.request.path, query=query))
 
-    def slice(self, items: Sequence[T], parameter: str = "page", size: int = ROWS) -> Slice[T]:
+    def slice[T](self, items: Sequence[T], parameter: str = "page", size: int = ROWS) -> Slice[T]:
         """The part of a list that a query parameter selects. Another page of rows starts with its first columns."""
         last, wanted = max(ceil(len(items) / size), 1), self.query(parameter)
         number = min(int(wanted), last) if re.fullmatch("[1-9][0-9]{0,8}", wanted) else 1

@@ -113,7 +113,7 @@ class SignIn:
     async def _finish(self, request: web.Request) -> web.Response:
         try:
             target, browser, deadline, *attempt = json.loads(self._cipher.decrypt(request.query.get("state", "")))
-        except (InvalidToken, ValueError):
+        except InvalidToken, ValueError:
             return self._failure_page(Forbidden("the console did not start this sign-in, or has restarted since"), "/")
         if browser != _digest(request.cookies.get(BROWSER_COOKIE, "")) or self._now() > deadline:
             cause = "the sign-in took too long, was started in another browser, or the browser blocks cookies"

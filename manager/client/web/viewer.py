@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import field
 from datetime import UTC, datetime
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Gone, Problem, Unavailable
@@ -30,8 +30,6 @@ from manager.transport.endpoint import Endpoint
 from policy.account import Accounts
 from policy.permits.approval.actors import actor_of
 from policy.plan.messages.failures import some
-
-T = TypeVar("T")
 
 CACHE_SECONDS = 30.0
 HEARTBEAT_SECONDS = 4.0
@@ -134,7 +132,7 @@ class Viewer:
         except Problem as problem:
             self.controller = ControllerHealth(Health.UNKNOWN, str(problem))
 
-    async def cached(
+    async def cached[T](
         self, key: Hashable, load: Callable[[], Awaitable[T]], *, version: str = "", seconds: float = CACHE_SECONDS
     ) -> T:
         """The result of `load`, shared for some seconds or until the version changes. A problem is shared too."""
@@ -164,7 +162,7 @@ class Viewer:
         """Drop one cached result."""
         self._cache.pop(key, None)
 
-    def _start(self, work: Awaitable[T]) -> asyncio.Task[T]:
+    def _start[T](self, work: Awaitable[T]) -> asyncio.Task[T]:
         task = asyncio.ensure_future(work)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
@@ -176,7 +174,7 @@ class Viewer:
             return self.keys_namespace
         try:
             return controller_namespace(await self.cached("settings", lambda: read_binding(self.cluster)))
-        except (Forbidden, Gone):
+        except Forbidden, Gone:
             return Accounts().manager_namespace  # an older installation has no such binding
 
     async def all_namespaces(self) -> list[str]:

@@ -220,7 +220,7 @@ def duplicates(body: bytes, value: Any) -> tuple[str, ...]:
         return _yaml_duplicates(body)
     try:
         pairs = json.loads(body, object_pairs_hook=_Pairs)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return _yaml_duplicates(body)  # it may be YAML that starts like JSON
     return tuple(f'duplicate field "{path}"' for path in _duplicate_paths(pairs, ""))
 
@@ -228,7 +228,7 @@ def duplicates(body: bytes, value: Any) -> tuple[str, ...]:
 def _yaml_duplicates(body: bytes) -> tuple[str, ...]:
     try:
         root = yaml.compose(body, Loader=_Loader)
-    except (yaml.YAMLError, RecursionError):
+    except yaml.YAMLError, RecursionError:
         return ()
     found = [f'  line {line}: key "{key}" already set in map' for line, key in _duplicate_yaml_keys(root)]
     return ("\n".join(["yaml: unmarshal errors:", *found]),) if found else ()

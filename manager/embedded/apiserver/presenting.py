@@ -46,7 +46,7 @@ class Representation:
     version: str = "v1"
     include: str = "Metadata"
 
-    def including(self, include: str) -> "Representation":
+    def including(self, include: str) -> Representation:
         """Return a copy with this includeObject. An empty string keeps the current value."""
         return replace(self, include=include) if include else self
 

@@ -27,7 +27,7 @@ class ScalePaths:
     selector: str
 
     @classmethod
-    def of(cls, served: Served) -> "ScalePaths":
+    def of(cls, served: Served) -> ScalePaths:
         """Return the paths from the CRD, or those of the built-in workloads."""
         if not served.custom:
             return cls(*_BUILTIN)

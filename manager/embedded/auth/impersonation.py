@@ -67,12 +67,12 @@ class Impersonation:
         # The legacy mode always applies, so `first` is set.
         raise first or refusal(asked)
 
-    def _modes(self, asked: RequestAttributes, wanted: User) -> list["_Mode"]:
+    def _modes(self, asked: RequestAttributes, wanted: User) -> list[_Mode]:
         fitting = [mode for mode in _MODES if _mode_applies(mode, asked.user, wanted)]
         worked = self._last_mode.get(asked.user.name)
         return sorted(fitting, key=lambda mode: mode is not worked)
 
-    def _remember(self, name: str, mode: "_Mode") -> None:
+    def _remember(self, name: str, mode: _Mode) -> None:
         if len(self._last_mode) >= REMEMBERED:
             self._last_mode.clear()
         self._last_mode[name] = mode

@@ -25,7 +25,7 @@ class RbacRule:
     urls: tuple[str, ...] = ()
 
     @classmethod
-    def of(cls, manifest: Manifest) -> "RbacRule":
+    def of(cls, manifest: Manifest) -> RbacRule:
         """Parse one entry of a role's `rules`."""
         fields = ("verbs", "apiGroups", "resources", "resourceNames", "nonResourceURLs")
         return cls(*(tuple(manifest.get(field) or ()) for field in fields))
@@ -58,7 +58,7 @@ class RbacRule:
             return _has(self.resources, resource)
         return _has(self.resources, f"{resource}/{subresource}") or f"*/{subresource}" in self.resources
 
-    def parts(self) -> Iterator["RbacRule"]:
+    def parts(self) -> Iterator[RbacRule]:
         """Split the rule into rules with one verb, one resource and at most one name each."""
         for group, resource, verb in product(self.groups, self.resources, self.verbs):
             for name in self.names or (None,):
@@ -66,7 +66,7 @@ class RbacRule:
         for url, verb in product(self.urls, self.verbs):
             yield RbacRule((verb,), urls=(url,))
 
-    def covers(self, part: "RbacRule") -> bool:
+    def covers(self, part: RbacRule) -> bool:
         """Return True if this rule allows everything that `part` allows. `part` comes from `parts`."""
         return (
             _has_all(self.verbs, part.verbs)

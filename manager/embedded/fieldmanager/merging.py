@@ -56,7 +56,7 @@ def _merge_lists(live: list[Any], config: list[Any], of: MergeType) -> list[Any]
     theirs = [element_of(item, of) for item in live]
     ours = [element_of(item, of) for item in config]
     merged = _ListMerge(live, config, of, theirs, ours).run()
-    return live if len(merged) == len(live) and all(map(_unchanged, merged, live)) else merged
+    return live if len(merged) == len(live) and all(map(_unchanged, merged, live, strict=True)) else merged
 
 
 def _unchanged(one: Any, other: Any) -> bool:

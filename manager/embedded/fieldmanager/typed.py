@@ -45,7 +45,7 @@ class MergeType:
         self.key_defaults: dict[str, Any] = {}
         self.item: MergeType = self
 
-    def child(self, name: str) -> "MergeType":
+    def child(self, name: str) -> MergeType:
         """Return the type of a field. An unknown field can have any type."""
         return self.fields.get(name) or self.element or DEDUCED
 
@@ -259,7 +259,7 @@ def booleans_agree(one: Any, other: Any) -> bool:
     if isinstance(one, dict):
         return all(booleans_agree(value, other[name]) for name, value in one.items())
     if isinstance(one, list):
-        return all(map(booleans_agree, one, other))
+        return all(map(booleans_agree, one, other, strict=True))
     return isinstance(one, bool) is isinstance(other, bool)
 
 

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable
 from copy import deepcopy
-from typing import Any, TypeAlias
+from typing import Any
 
 from apis.meta import Manifest
 from manager.apimachinery.crd.correlation import same
@@ -206,7 +206,7 @@ def _test(document: _Document, operation: dict[str, Any]) -> None:
         raise _Inapplicable
 
 
-_Action: TypeAlias = Callable[[_Document, dict[str, Any]], None]
+type _Action = Callable[[_Document, dict[str, Any]], None]
 
 _ACTIONS: dict[str, _Action] = {
     "add": _add,

@@ -45,7 +45,7 @@ class PolicyBinding:
     actions: frozenset[str]
 
     @classmethod
-    def of(cls, manifest: Manifest) -> "PolicyBinding":
+    def of(cls, manifest: Manifest) -> PolicyBinding:
         """Parse a stored binding."""
         spec = manifest["spec"]
         matched = spec.get("matchResources")

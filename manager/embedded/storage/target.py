@@ -37,7 +37,7 @@ class Target:
         """The name for validation errors, with the kind."""
         return ObjectName(self.served.group, self.served.kind, self.name)
 
-    def named(self, name: str) -> "Target":
+    def named(self, name: str) -> Target:
         """Return the target with another name."""
         return replace(self, name=name)
 

@@ -4,7 +4,6 @@ import asyncio
 import ssl
 import uuid
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 from urllib.parse import urlsplit
 
 from apis.problems import Problem
@@ -22,11 +21,10 @@ ROUNDS = 20
 
 HEADERS = "Content-Type: application/json\r\nAccept: application/json\r\n"
 OK = 200
-T = TypeVar("T")
 Ask = Callable[[WebhookCall], Awaitable[CallResult]]
 
 
-async def answered(handle: Callable[[], T], ask: Ask) -> T:
+async def answered[T](handle: Callable[[], T], ask: Ask) -> T:
     """Call `handle` until it needs no more webhook responses. Raises its errors, or 504 after too many rounds."""
     outcomes: dict[str, CallResult] = {}
     names: dict[str, str] = {}

@@ -34,7 +34,7 @@ class Hook:
     conditions: tuple[CelExpression, ...]
 
     @classmethod
-    def of(cls, manifest: Manifest, configuration: str, *, mutating: bool = False) -> "Hook":
+    def of(cls, manifest: Manifest, configuration: str, *, mutating: bool = False) -> Hook:
         """Parse one entry of a configuration's `webhooks`."""
         client = manifest.get("clientConfig") or {}
         rules = [{"scope": "*", **rule} for rule in manifest.get("rules") or ()]

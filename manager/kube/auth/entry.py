@@ -4,13 +4,12 @@ import base64
 from collections.abc import Mapping
 from dataclasses import field, replace
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.values import value_class
 
-T = TypeVar("T")
 _TYPES = {str: "a string", bool: "true or false", list: "a list", dict: "a mapping"}
 
 
@@ -48,11 +47,11 @@ class Entry:
         """A list of strings."""
         return [self._checked(f"{key}[{index}]", item, str) for index, item in enumerate(self._items(key))]
 
-    def child(self, key: str) -> "Entry":
+    def child(self, key: str) -> Entry:
         """A nested mapping; empty if it is absent."""
         return self._nested(key, self.values.get(key))
 
-    def children(self, key: str) -> list["Entry"]:
+    def children(self, key: str) -> list[Entry]:
         """A list of mappings."""
         return [self._nested(f"{key}[{index}]", item) for index, item in enumerate(self._items(key))]
 
@@ -80,10 +79,10 @@ class Entry:
     def _items(self, key: str) -> list[Any]:
         return self._checked(key, self.values.get(key), list)
 
-    def _nested(self, key: str, value: Any) -> "Entry":
+    def _nested(self, key: str, value: Any) -> Entry:
         return replace(self, values=self._checked(key, value, dict), prefix=f"{self.prefix}{key}.")
 
-    def _checked(self, key: str, value: Any, kind: type[T]) -> T:
+    def _checked[T](self, key: str, value: Any, kind: type[T]) -> T:
         if value is None:
             return kind()
         if not isinstance(value, kind):

@@ -21,9 +21,9 @@ _CONTENT = re.compile(r"\n|^\s*\{|apiVersion:|[A-Za-z0-9+/=]{200}")
 class _Loader(yaml.CSafeLoader):
     """Reads unquoted scalars as kubectl does, so that they keep their meaning when the file is written again."""
 
-    def resolve(self, kind: type[yaml.Node], value: Any, implicit: Any) -> Any:
+    def resolve(self, kind: Any, value: Any, implicit: Any) -> Any:
         plain = kind is yaml.ScalarNode and implicit[0] and value != "<<"
-        return "!plain" if plain else super().resolve(kind, value, implicit)  # type: ignore[no-untyped-call]
+        return "!plain" if plain else super().resolve(kind, value, implicit)
 
 
 _Loader.add_constructor("!plain", lambda _, node: scalar(node.value))

@@ -109,7 +109,7 @@ def json_of(response: Response) -> dict[str, Any]:
     """The JSON object in a response, or an empty one."""
     try:
         body = json.loads(response.body)
-    except (ValueError, RecursionError):  # the caller reports the status
+    except ValueError, RecursionError:  # the caller reports the status
         return {}
     return body if isinstance(body, dict) else {}
 

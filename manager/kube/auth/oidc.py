@@ -36,7 +36,7 @@ def _expiry(token: str) -> float | None:
     try:
         _, claims, _ = token.split(".")
         return float(json.loads(base64.urlsafe_b64decode(claims + "=="))["exp"])
-    except (ValueError, TypeError, KeyError, OverflowError):  # it is not a JWT, so it has no known expiry
+    except ValueError, TypeError, KeyError, OverflowError:  # it is not a JWT, so it has no known expiry
         return None
 
 

@@ -32,7 +32,7 @@ async def credentials(user: Entry, cluster: Entry) -> dict[str, Any]:
     request = {"kind": "ExecCredential", "apiVersion": version, "spec": {"interactive": interactive, **about}}
     try:
         information = json.dumps(request)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise cluster.invalid("extensions", "cannot be converted to JSON; remove its YAML tags and aliases") from None
     variables = {each.required("name"): each.text("value") for each in spec.children("env")}
     output = await _run(spec, {**os.environ, **variables, "KUBERNETES_EXEC_INFO": information}, interactive=interactive)

@@ -189,7 +189,7 @@ class Kubeconfig:
             self._refused_at = self._clock()
         return renewed
 
-    def _start(self) -> "asyncio.Task[bool]":
+    def _start(self) -> asyncio.Task[bool]:
         if self._renewal is None:
             self._renewal = asyncio.create_task(self._run(), name="credentials")
             self._renewal.add_done_callback(self._done)
@@ -225,7 +225,7 @@ class Kubeconfig:
         if found.get("fallback") and not self._fallback:
             raise Unavailable(f"{context}: `tokenFile` names an empty or missing file; write the token to that file")
 
-    def _done(self, renewal: "asyncio.Task[bool]") -> None:
+    def _done(self, renewal: asyncio.Task[bool]) -> None:
         self._renewal = None
         if not renewal.cancelled() and renewal.exception() is not None and self._renew_at is not None:
             self._renew_at = self._now() + PACE  # the requests that waited have received the error

@@ -141,7 +141,7 @@ async def _empty_terminating(ctx: ReconcileContext, state: ParentState, record: 
                 await empty(ctx.cluster, record, replace(owner, as_controller=True))
             except Forbidden:  # with limited impersonation, the controller lacks the verb `bind`
                 await empty(ctx.cluster, record, owner)
-    except (Gone, Stale):
+    except Gone, Stale:
         return  # the object was deleted or changed, so the next reconcile decides again
     except Problem as problem:
         message = f"waiting until the object is deleted; emptying it failed ({problem})"

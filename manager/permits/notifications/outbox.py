@@ -112,5 +112,5 @@ def _entry(metadata: Manifest) -> Entry | None:
             not_before=parse_time(annotations[_NOT_BEFORE]) if _NOT_BEFORE in annotations else None,
             **orjson.loads(annotations[_ENTRY]),
         )
-    except (KeyError, TypeError, ValueError):
+    except KeyError, TypeError, ValueError:
         return None  # Copyhold did not write this Secret, so it neither sends nor deletes it

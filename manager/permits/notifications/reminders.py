@@ -60,6 +60,6 @@ class Reminders:
     def _due(self, permit: Manifest, subscription: Subscription) -> Reminder | None:
         try:
             return due_reminder(permit, self.permits.related(permit), subscription, self.now())
-        except (KeyError, TypeError, ValueError):  # one forged status must not stop the messages of all permits
+        except KeyError, TypeError, ValueError:  # one forged status must not stop the messages of all permits
             log.warning("reminder not sent: the status is malformed; run `copyhold permit verify`", permit=Ref.of(permit))
             return None

@@ -196,7 +196,7 @@ class Sender:
                 message = self._with_link(message.in_cluster(await self._cluster()))
                 # Ranking the grants of a large permit would block the event loop.
                 body, headers = await asyncio.to_thread(receiver.request, message, int(time.time()))
-            except (KeyError, ValueError):
+            except KeyError, ValueError:
                 await self._reject(entry, "damaged")
                 return
             status = await self._post(receiver, entry, body, headers)
@@ -225,7 +225,7 @@ class Sender:
         cluster = self.outbox.cluster
         try:
             live = await cluster.get(await cluster.resource(KIND.api_version, KIND.kind), named["namespace"], named["name"])
-        except (Blocked, Gone):  # the CRD is deleted, which must not block the outbox
+        except Blocked, Gone:  # the CRD is deleted, which must not block the outbox
             return None
         return live if live and live["metadata"]["uid"] == named["uid"] else None
 

@@ -43,7 +43,7 @@ def load(pem: bytes) -> Ed25519PrivateKey | None:
     """Load a private key from PEM. Returns None if it is not an Ed25519 key."""
     try:
         private = load_pem_private_key(pem, password=None)
-    except (ValueError, TypeError, UnsupportedAlgorithm):
+    except ValueError, TypeError, UnsupportedAlgorithm:
         return None
     return private if isinstance(private, Ed25519PrivateKey) else None
 
@@ -54,7 +54,7 @@ def decode(text: object) -> bytes | None:
         return None
     try:
         found = b64decode(text, validate=True)
-    except (Base64Error, ValueError):
+    except Base64Error, ValueError:
         return None
     return found if b64encode(found).decode() == text else None
 

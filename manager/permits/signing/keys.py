@@ -57,7 +57,7 @@ class Keys:
     public: Mapping[str, bytes]
 
     @classmethod
-    def made(cls, now: datetime, older: Mapping[str, bytes]) -> "Keys":
+    def made(cls, now: datetime, older: Mapping[str, bytes]) -> Keys:
         """Generate a new signing key, and keep the `older` public keys."""
         private = Ed25519PrivateKey.generate()
         public = ed25519.raw(private)
@@ -103,7 +103,7 @@ class Keyring:
         """Whether the Secret with the keys exists. Also False if it cannot be read."""
         try:
             return await self._cluster.get(SECRETS, self._namespace, NAME, metadata=True) is not None
-        except (Blocked, Gone):
+        except Blocked, Gone:
             return False
 
     async def refresh(self) -> None:

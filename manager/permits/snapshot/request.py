@@ -31,7 +31,7 @@ class PermitRequest:
     first_name: str = ""  # the `request.name` that a follow-up keeps
 
     @classmethod
-    def of(cls, template: Manifest, permit: Manifest) -> "PermitRequest":
+    def of(cls, template: Manifest, permit: Manifest) -> PermitRequest:
         """Parse a permit and its template, and validate the parameters.
 
         Raises Invalid with the object, the field and a remedy.

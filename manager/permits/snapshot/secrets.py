@@ -162,5 +162,5 @@ async def _delete(cluster: Cluster, secret: Manifest) -> None:
         await cluster.delete(
             SECRETS, metadata["namespace"], metadata["name"], uid=metadata["uid"], resource_version=metadata["resourceVersion"]
         )
-    except (Gone, Stale):
+    except Gone, Stale:
         return  # it was deleted or changed concurrently

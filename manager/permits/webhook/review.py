@@ -199,7 +199,7 @@ class PermitAdmission:
             async with asyncio.timeout(OVERLAP_SECONDS):
                 others = await self._optional_lookups.permits(permit["metadata"]["namespace"])
                 return await asyncio.to_thread(overlap_warnings, permit, others, self._now())
-        except (TimeoutError, Problem, LookupError, TypeError, ValueError):  # the last three: a damaged status
+        except TimeoutError, Problem, LookupError, TypeError, ValueError:  # the last three: a damaged status
             return ["could not check whether another permit grants the same access: run `copyhold permit list`"]
 
     async def _template(self, reference: TemplateReference, namespace: str) -> Manifest:

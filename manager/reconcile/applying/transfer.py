@@ -73,7 +73,7 @@ class PlannedTransfer:
     previous: frozenset[str]
 
     @classmethod
-    async def of(cls, cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> "PlannedTransfer":
+    async def of(cls, cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> PlannedTransfer:
         """Choose the fields that pass. Raises the problems of a dry run."""
         unowned = await _unowned(cluster, owner, decision, found) if needs_unowned(decision, owner, found) else frozenset()
         return cls(cluster, owner, decision, *after_transfer(decision, owner, found, unowned))

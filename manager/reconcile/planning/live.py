@@ -39,7 +39,7 @@ class LiveReader:
     related: frozenset[str]  # the field manager prefixes (`Holding.manager_prefix`) of related parents (`Kind.sharing_group`)
     optimistic: bool = True
     argument: str = ""  # `Parent.argument`
-    _absent: "dict[str, asyncio.Task[bool]]" = field(default_factory=dict, init=False)  # for uncached namespaces
+    _absent: dict[str, asyncio.Task[bool]] = field(default_factory=dict, init=False)  # for uncached namespaces
     _denials: Denials = field(default_factory=Denials, init=False)
 
     async def explain(self, problem: Problem) -> Problem:

@@ -289,7 +289,7 @@ class Peers:
         try:
             actor = Actor(account(other.intent(), other.namespace, plan_ctx.accounts), other.uid)
             await plan_ctx.check_create(resource, normalise(live or identity_only(ref, "", "")), actor=actor, sensitive=True)
-        except (QuotaExceeded, Invalid, Stale):
+        except QuotaExceeded, Invalid, Stale:
             return True  # the request was authorized, and failed only because the object exists
         except Blocked:
             return False

@@ -41,7 +41,7 @@ class InstanceSource(Protocol):
         """Wait for the current version of the Template, if a later reconcile could not correct an outdated one."""
 
     async def render(
-        self, plan_ctx: "PlanContext", inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group]], now: datetime
+        self, plan_ctx: PlanContext, inputs: Inputs, intent: Intent, pairs: Sequence[tuple[Unit, Group]], now: datetime
     ) -> list[RenderedInstance | Problem]:
         """Render the Template for each unit, in order."""
 
@@ -58,7 +58,7 @@ class InstanceSource(Protocol):
 class Refresh(Protocol):
     """Corrects the cached tenancy with consistent reads."""
 
-    async def __call__(self, namespaces: Set[str] | None, *, all_tenants: bool) -> "PlanContext":
+    async def __call__(self, namespaces: Set[str] | None, *, all_tenants: bool) -> PlanContext:
         """The context in which these namespaces (None means all) and their Tenants are current."""
 
 

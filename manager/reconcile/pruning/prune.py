@@ -117,7 +117,7 @@ class Pruning:
     @classmethod
     async def of(
         cls, ctx: ReconcileContext, state: ParentState, plan: Plan, write: Save, applies: Applies, planned_tenancy: Tenancy | None
-    ) -> "Pruning":
+    ) -> Pruning:
         """Gather the evidence. The arguments are those of `prune`."""
         plan_ctx = ctx.scheduler.plan_context(state.parent)
         evidence = await gather(plan_ctx, plan, state.for_gates(), applies, ctx.clock.now())

@@ -255,7 +255,7 @@ class Inputs:
             self.unserved = self.unserved or problem.reason == Reason.KIND_UNKNOWN
             raise
 
-    def impersonating(self, account: Identity) -> "Inputs":
+    def impersonating(self, account: Identity) -> Inputs:
         """A reader for another ServiceAccount. It shares `sources`, but none of the objects that were read."""
         return replace(self, actor=replace(self.actor, identity=account), _reads={}, _local={}, common=None)
 

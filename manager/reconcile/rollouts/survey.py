@@ -44,7 +44,7 @@ _ITEM_SOURCES = ""
 class Survey(Findings):
     """The findings from the planner's proposals. Call `add` for each batch, and then `conclude`."""
 
-    def __init__(self, intent: Intent, spec: Rollout, items: Items, previous: "Survey | None" = None) -> None:
+    def __init__(self, intent: Intent, spec: Rollout, items: Items, previous: Survey | None = None) -> None:
         super().__init__(intent, spec)
         self._ignored = items.ignore_list
         self._earlier_items = previous._item_digests if previous else None  # of the same rollout and spec

@@ -107,13 +107,13 @@ class Inventory:
         return self._parent.status if self._sent is None else self._sent
 
     @classmethod
-    async def unread(cls, cluster: Cluster, parent: Parent) -> "Inventory":
+    async def unread(cls, cluster: Cluster, parent: Parent) -> Inventory:
         """An inventory whose records are not loaded. It may only `amend` the status."""
         resource = await cluster.resource(parent.kind.api_version, parent.kind.kind)
         return cls(cluster, parent, None, resource, inline=parent.traits.native_status)
 
     @classmethod
-    async def load(cls, cluster: Cluster, parent: Parent) -> "Inventory":
+    async def load(cls, cluster: Cluster, parent: Parent) -> Inventory:
         """Load the inventory. Only native kinds list records in their status; the others always use TargetRecords."""
         while True:
             inventory = await cls.unread(cluster, parent)
@@ -357,7 +357,7 @@ class Inventory:
             self._maybe_stored.append(wanted)
             try:
                 answer = await self._send(patch, wanted)
-            except (Gone, Invalid, Blocked):
+            except Gone, Invalid, Blocked:
                 self._maybe_stored.pop()  # it was certainly not stored
                 raise
             except Stale:

@@ -31,7 +31,7 @@ async def recover(
             continue
         try:
             listings = [await cluster.list(resource, namespace, labels=selector, metadata=True) for selector in selectors]
-        except (Forbidden, Gone):
+        except Forbidden, Gone:
             continue
         for manifest in chain.from_iterable(listing.items for listing in listings):
             record = _recover_record(manifest, resource, parent)

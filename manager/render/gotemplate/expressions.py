@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from operator import itemgetter
-from typing import Any, Final, Literal, NamedTuple, TypeAlias
+from typing import Any, Final, Literal, NamedTuple
 
 from manager.render.gotemplate.calls import FITTING, Argument, call
 from manager.render.gotemplate.errors import CallError, Exceeded, TemplateError
@@ -46,8 +46,8 @@ from manager.render.gotemplate.value import (
     zero,
 )
 
-MissingKey: TypeAlias = Literal["default", "invalid", "zero", "error"]
-Located: TypeAlias = Node | Nodes | Operand | Command
+type MissingKey = Literal["default", "invalid", "zero", "error"]
+type Located = Node | Nodes | Operand | Command
 
 
 class Slot(NamedTuple):
@@ -434,7 +434,7 @@ def _entries(index: int, names: tuple[str, ...], checked: Code) -> Code:
         try:
             for name in names:
                 value = value[name]
-        except (KeyError, TypeError):
+        except KeyError, TypeError:
             pass  # `checked` runs outside of this handler, so that its errors have no context
         else:
             return value

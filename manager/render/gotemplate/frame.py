@@ -6,10 +6,10 @@ A frame is a list, because an index is the fastest access that Python has. Each 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
-Frame: TypeAlias = list[Any]
-Code: TypeAlias = Callable[[Frame], Any]
+type Frame = list[Any]
+type Code = Callable[[Frame], Any]
 
 # The first entries of a frame. The others are variables, dots and intermediate results.
 EXECUTION: Final = 0

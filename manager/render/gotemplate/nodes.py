@@ -1,7 +1,7 @@
 """The syntax tree of a template. Each node prints as in Go's error messages; `at` is its character offset in the template."""
 
 from dataclasses import field
-from typing import Final, TypeAlias
+from typing import Final
 
 from apis.values import value_class
 from manager.render.gotemplate.quote import quote
@@ -65,7 +65,7 @@ class ChainNode:
     """Fields of a term, as `(f .x).a.b`."""
 
     at: int
-    term: "Operand"
+    term: Operand
     names: tuple[str, ...]
 
     def __str__(self) -> str:
@@ -113,7 +113,7 @@ class Command:
     """A function or a value, and arguments."""
 
     at: int
-    args: "tuple[Operand, ...]"
+    args: tuple[Operand, ...]
 
     def __str__(self) -> str:
         return " ".join(map(_inner, self.args))
@@ -134,7 +134,7 @@ class Pipe:
         return declared + mark + " | ".join(map(str, self.commands))
 
 
-Operand: TypeAlias = Identifier | VariableNode | Dot | Nil | FieldNode | ChainNode | Bool | Number | String | Pipe
+type Operand = Identifier | VariableNode | Dot | Nil | FieldNode | ChainNode | Bool | Number | String | Pipe
 
 
 @value_class
@@ -164,7 +164,7 @@ class Nodes:
     """A sequence of nodes."""
 
     at: int
-    nodes: "tuple[Node, ...]" = field(repr=False)
+    nodes: tuple[Node, ...] = field(repr=False)
 
     def __str__(self) -> str:
         return "".join(map(str, self.nodes))
@@ -241,7 +241,7 @@ class Continue:
         return "{{continue}}"
 
 
-Node: TypeAlias = TextNode | ActionNode | If | With | Range | TemplateNode | Break | Continue
+type Node = TextNode | ActionNode | If | With | Range | TemplateNode | Break | Continue
 
 
 def empty(nodes: Nodes) -> bool:

@@ -64,7 +64,7 @@ class Charts:
         self._results: OrderedDict[str, str] = OrderedDict()
 
     @classmethod
-    def of(cls, settings: ControllerSettings, **more: Any) -> "Charts":
+    def of(cls, settings: ControllerSettings, **more: Any) -> Charts:
         """The renderer that the controller's settings describe. `more` has further arguments of the constructor."""
         mismatch = settings.allow_chart_digest_mismatch
         return cls(settings.helm, allowed=settings.chart_addresses, allow_digest_mismatch=mismatch, **more)

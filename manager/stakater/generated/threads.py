@@ -4,13 +4,9 @@ import asyncio
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
-from typing import ParamSpec, TypeVar
 from weakref import WeakValueDictionary
 
 from apis.kind import Parent
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 THREADS = 3
 """They share the interpreter's lock with the event loop, so more of them would only slow it down."""
@@ -23,7 +19,7 @@ class Lane:
         self._pool = pool
         self._turn = asyncio.Lock()
 
-    async def run(self, function: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
+    async def run[**P, T](self, function: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
         """Call a function in a thread. A thread cannot be cancelled, so the turn lasts until the function returns."""
         await self._turn.acquire()
         running = asyncio.get_running_loop().run_in_executor(self._pool, partial(function, *args, **kwargs))

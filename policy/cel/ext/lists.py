@@ -38,7 +38,7 @@ Items = Sequence[Any]
 def is_sorted(budget: Budget, items: Items) -> bool:
     """Return True if no value is greater than the next one."""
     if _has_native_order(budget, items):
-        return all(map(le, items, islice(items, 1, None)))
+        return all(map(le, items, islice(items, 1, None), strict=False))
     _require_sortable(items)
     return not any(_order(budget, a, b) > 0 for a, b in pairwise(items))
 

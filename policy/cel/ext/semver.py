@@ -44,7 +44,7 @@ class Semver(Opaque):
     def __eq__(self, other: object) -> bool:
         return self.order == other.order if isinstance(other, Semver) else NotImplemented
 
-    def __lt__(self, other: "Semver") -> bool:
+    def __lt__(self, other: Semver) -> bool:
         return self.order < other.order
 
     def __hash__(self) -> int:

@@ -38,7 +38,7 @@ def check_reason(approvals: Manifest, reason: str | None, template: str) -> None
 
 def check_new(approvals: Manifest, permit: Manifest, template: str, now: datetime) -> None:
     """Raise Refused (403) if it is certain at admission that neither the template nor a reviewer can approve."""
-    unrendered = permit | {"status": {}}
+    unrendered: Manifest = permit | {"status": {}}
     if approvals.get("auto"):
         if not any(_is_undecided(text, permit) for text in approvals.get("conditions") or ()):
             demand(approvals, permit, None, (), template, now=now)

@@ -57,7 +57,7 @@ def events_in(entry: object) -> Iterator[AuditEvent | Limit | None]:
                 yield from _unwrap(entry)
             case _:
                 yield None
-    except (ValueError, KeyError, TypeError, RecursionError):
+    except ValueError, KeyError, TypeError, RecursionError:
         yield None
 
 

@@ -54,7 +54,7 @@ class ExceptionRecord:
         is_added = not self.earlier.keys().isdisjoint(with_ancestors([field]))
         return self.earlier.get(field, Earlier() if is_added else None)
 
-    def leaving(self, superseded: Mapping[Field, str]) -> "ExceptionRecord":
+    def leaving(self, superseded: Mapping[Field, str]) -> ExceptionRecord:
         """The record that has forgotten these fields."""
         gone = within([*self.earlier, *self.digests], superseded)
         earlier = {field: each for field, each in self.earlier.items() if field not in gone}

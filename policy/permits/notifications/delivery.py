@@ -70,7 +70,7 @@ def retry_after(header: str, now: datetime) -> float:
     except ValueError:
         try:
             date = parsedate_to_datetime(header)
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             return 0.0  # the back-off applies instead
         seconds = (date.replace(tzinfo=date.tzinfo or UTC) - now).total_seconds()
     return min(seconds, MAX_RETRY_AFTER) if seconds > 0 else 0.0

@@ -48,16 +48,16 @@ class Notification:
     outdated: bool = False
 
     @classmethod
-    def of(cls, summary: Manifest) -> "Notification":
+    def of(cls, summary: Manifest) -> Notification:
         """The notification about the transition of a summary."""
         transition = summary["transition"]
         event = WHILE_ACTIVE.get(transition["reason"]) or Event(transition["type"].lower())
         return cls(event, transition["hash"], transition["timestamp"], summary)
 
-    def in_cluster(self, name: str) -> "Notification":
+    def in_cluster(self, name: str) -> Notification:
         """The same notification with the name of the cluster."""
         return replace(self, data={"cluster": name} | self.data)
 
-    def with_link(self, url: str) -> "Notification":
+    def with_link(self, url: str) -> Notification:
         """The same notification with the URL of the permit's page. It is None after the end, which may delete the permit."""
         return replace(self, data=self.data | {"url": None if self.event in (Event.DENIED, Event.EXPIRED) else url})

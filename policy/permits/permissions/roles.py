@@ -38,7 +38,7 @@ class Role:
     uid: str = ""
 
     @classmethod
-    def of(cls, manifest: Manifest, *, uid: str = "") -> "Role":
+    def of(cls, manifest: Manifest, *, uid: str = "") -> Role:
         """Parse a manifest."""
         ref, metadata = Ref.of(manifest), manifest.get("metadata") or {}
         aggregation = _map(manifest.get("aggregationRule")).get("clusterRoleSelectors")
@@ -50,7 +50,7 @@ class Role:
             uid,
         )
 
-    def takes(self, other: "Role") -> bool:
+    def takes(self, other: Role) -> bool:
         """Whether this ClusterRole aggregates the other one."""
         return (
             self.key.kind == other.key.kind == "ClusterRole"
@@ -69,7 +69,7 @@ class Binding:
     subjects: tuple[str, ...]
 
     @classmethod
-    def of(cls, manifest: Manifest) -> "Binding":
+    def of(cls, manifest: Manifest) -> Binding:
         """Parse a manifest."""
         ref, reference = Ref.of(manifest), _map(manifest.get("roleRef"))
         namespace = "" if ref.kind == "ClusterRoleBinding" else ref.namespace

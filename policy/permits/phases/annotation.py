@@ -107,6 +107,6 @@ def _signed_text(request: Manifest) -> bytes:
 def _json(value: str) -> Manifest | None:
     try:
         found: Any = json.loads(value)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     return found if isinstance(found, dict) else None

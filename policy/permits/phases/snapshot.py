@@ -17,7 +17,7 @@ class Snapshot:
     roles: Sequence[Manifest] = ()
 
     @classmethod
-    def of(cls, status: Manifest) -> "Snapshot":
+    def of(cls, status: Manifest) -> Snapshot:
         """Read the snapshot from a status."""
         return cls(status["request"], status.get("preview") or (), status.get("grants") or (), status.get("roles") or ())
 

@@ -28,7 +28,7 @@ class StatusPatch:
     request: Mapping[str, str]  # only the fields that differ from the snapshot
 
     @classmethod
-    def of(cls, wanted: Any, before: Manifest) -> "StatusPatch":
+    def of(cls, wanted: Any, before: Manifest) -> StatusPatch:
         """Compare the status that a client sends with the stored one. Raises Refused (400, 422).
 
         A message that is already stored is ignored: it is another user's, and a merge patch includes it. A snapshot field that is

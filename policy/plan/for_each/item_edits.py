@@ -39,7 +39,7 @@ class ItemDigest(NamedTuple):
         return "/".join(self).rstrip("/")
 
     @classmethod
-    def parse(cls, text: str) -> "ItemDigest":
+    def parse(cls, text: str) -> ItemDigest:
         """A missing part is empty."""
         return cls(*text.split("/", len(cls._fields) - 1))
 
@@ -48,7 +48,7 @@ class ItemDigest(NamedTuple):
         """The parts that describe the item itself."""
         return self.form, self.content
 
-    def is_edit_of(self, earlier: "ItemDigest") -> bool:
+    def is_edit_of(self, earlier: ItemDigest) -> bool:
         """Whether the item is known to have changed."""
         if self.form == earlier.form:
             return self.content != earlier.content

@@ -102,7 +102,7 @@ class _Content(NamedTuple):
     policy: Policy
 
     @classmethod
-    def of(cls, renderings: Sequence[Desired]) -> "_Content":
+    def of(cls, renderings: Sequence[Desired]) -> _Content:
         digests = sorted({rendering.digest for rendering in renderings})
         return cls(digests[0] if len(digests) == 1 else digest_of(digests), renderings[0].policy)
 

@@ -3,14 +3,12 @@
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from apis.meta import Manifest
 from apis.parts import is_single
 from apis.record import Record
 from policy.kube.conditions import cut
-
-T = TypeVar("T")
 
 MAX_NAMES = 3
 """How many targets or namespaces are named for one cause."""
@@ -73,7 +71,7 @@ def _cause(record: Record) -> str:
     return f"{record.reason}: {message}" if message else str(record.reason)
 
 
-def by_cause(entries: Sequence[T], messages: Sequence[tuple[str, str]], noun: str) -> dict[str, list[T]]:
+def by_cause[T](entries: Sequence[T], messages: Sequence[tuple[str, str]], noun: str) -> dict[str, list[T]]:
     """The entries by the general form of their (message, name of the namespace or tenant)."""
     causes: dict[str, list[T]] = {}
     for entry, general in zip(entries, _causes(messages, noun), strict=True):

@@ -24,7 +24,7 @@ class Failure(NamedTuple):
     remedy: str = ""
 
     @classmethod
-    def of(cls, what: str, reason: str, message: str, remedies: Iterable[str]) -> "Failure":
+    def of(cls, what: str, reason: str, message: str, remedies: Iterable[str]) -> Failure:
         """Separate the remedy with which the message was made. A message that was cut or replaced has none."""
         remedy = max((each for each in remedies if each and message.endswith(each)), key=len, default="")
         return cls(what, reason, message.removesuffix(remedy).rstrip(":;, ") if remedy else message, remedy)

@@ -14,7 +14,7 @@ class FailedItems:
         self.namespaces: set[str] = set()  # of the items
         self.targets: set[Key] = set()  # those that a failure names
 
-    def copy(self) -> "FailedItems":
+    def copy(self) -> FailedItems:
         """A copy to which further failures can be added."""
         twin = FailedItems()
         twin._units = {name: set(units) for name, units in self._units.items()}

@@ -23,7 +23,7 @@ class Producer(NamedTuple):
     item: str | None = ""  # a digest
 
     @classmethod
-    def of(cls, target: Desired, scope: ScopeKind) -> "Producer":
+    def of(cls, target: Desired, scope: ScopeKind) -> Producer:
         """The producer of one rendering."""
         return cls(unit_in(scope, target.unit, target.tenant), target.item and digest_of_item(target.item))
 

@@ -43,7 +43,7 @@ def _with_maps(manifest: Mapping[str, Any] | None) -> Mapping[str, Any] | None:
     return manifest and {**manifest, "metadata": {"labels": {}, "annotations": {}} | manifest["metadata"]}
 
 
-def _remedy(text: str, error: "cel.CelError", variables: Mapping[str, Any]) -> str:
+def _remedy(text: str, error: cel.CelError, variables: Mapping[str, Any]) -> str:
     if error.message.startswith(ABSENT_KEY):
         return "add the field to the object, or test for it with has() or `in`"
     for name in ("namespace", "tenant"):

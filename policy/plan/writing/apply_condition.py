@@ -1,5 +1,7 @@
 """Evaluates `policy.condition` and `policy.readyExpr`: CEL expressions over the live `object` (null if absent) and `now`."""
 
+from __future__ import annotations
+
 import re
 from collections.abc import Mapping
 from datetime import datetime
@@ -44,7 +46,7 @@ def check(text: str, variables: Mapping[str, str] = VARIABLES) -> None:
         raise Invalid(Reason.INVALID, "the CEL expression does not compile to a boolean: compare its result with something")
 
 
-def holds(text: str, object: "Manifest | None", now: datetime) -> bool:
+def holds(text: str, object: Manifest | None, now: datetime) -> bool:
     """Evaluate the condition for a live object (None if absent) at `now` (UTC).
 
     Raises Blocked(ConditionEvaluationFailed) unless the result is a boolean; a retry helps only after the object changes. The
@@ -57,7 +59,7 @@ def holds(text: str, object: "Manifest | None", now: datetime) -> bool:
         raise Blocked(Reason.CONDITION_FAILED, _explain(error, absent=object is None)) from None
 
 
-def is_ready(text: str, object: "Manifest | None", now: datetime) -> bool:
+def is_ready(text: str, object: Manifest | None, now: datetime) -> bool:
     """Evaluate a `readyExpr`. Raises like `holds`, but Blocked(Progressing) for a missing field or list entry.
 
     A null field counts as absent, because some kinds start with `conditions: null`.
@@ -69,7 +71,7 @@ def is_ready(text: str, object: "Manifest | None", now: datetime) -> bool:
         raise Blocked(Reason.PROGRESSING if early else Reason.CONDITION_FAILED, str(error)) from None
 
 
-def _evaluate(text: str, object: "Manifest | None", now: datetime) -> bool:
+def _evaluate(text: str, object: Manifest | None, now: datetime) -> bool:
     check(text)
     try:
         result = cel.compile(text.strip(), VARIABLES).evaluate({"object": object, "now": now})
@@ -80,7 +82,7 @@ def _evaluate(text: str, object: "Manifest | None", now: datetime) -> bool:
     return result
 
 
-def _explain(error: "cel.CelError", *, absent: bool) -> str:
+def _explain(error: cel.CelError, *, absent: bool) -> str:
     if absent and error.message.startswith("no such overload"):
         remedy = "start with `object == null ||` or `object != null &&`"
         return str(cel.CelError(f"`object` is null until the target exists: {remedy}", error.line, error.column))

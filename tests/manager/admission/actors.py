@@ -23,7 +23,7 @@ class Bench:
     admin: Api
 
     @classmethod
-    def build(cls, admin: Api) -> "Bench":
+    def build(cls, admin: Api) -> Bench:
         """Create the namespace and the role bindings."""
         bench = cls(fresh("bench"), admin)
         admin.create(ref("v1", "Namespace", bench.namespace)).expect(201)

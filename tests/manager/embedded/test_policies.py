@@ -37,7 +37,7 @@ class Stand:
     engine: Policies
 
     @classmethod
-    def build(cls, *manifests: Manifest) -> "Stand":
+    def build(cls, *manifests: Manifest) -> Stand:
         """Store the manifests, and a namespace `blue`."""
         store = Store()
         put(store, named("Namespace", "blue", status={"phase": "Active"}), *manifests)

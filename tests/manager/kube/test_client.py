@@ -49,12 +49,12 @@ class FakeClient:
             raise body
         return Response(status, [(b"Retry-After", b"3")], body if isinstance(body, bytes) else orjson.dumps(body))
 
-    def stream(self, path: str, **given: Any) -> "FakeClient":
+    def stream(self, path: str, **given: Any) -> FakeClient:
         """Return a stream of `lines`."""
         self.asked.append({"method": "WATCH", "path": path, **given})
         return self
 
-    async def __aenter__(self) -> "FakeClient":
+    async def __aenter__(self) -> FakeClient:
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -568,7 +568,7 @@ class Proxy:
         self._tasks: set[asyncio.Task[None]] = set()
         self.connections = 0
 
-    async def __aenter__(self) -> "Proxy":
+    async def __aenter__(self) -> Proxy:
         self._server = await asyncio.start_server(self._accept, "127.0.0.1", 0)
         self.port: int = self._server.sockets[0].getsockname()[1]
         return self
@@ -671,6 +671,6 @@ async def test_crd_that_is_created_later_is_found_without_a_restart(
                 try:
                     found = await cluster.resource(f"{group}/v1", plural.capitalize())
                     break
-                except (Blocked, Unavailable):
+                except Blocked, Unavailable:
                     await asyncio.sleep(0.1)  # the API server needs some time to serve a new kind
         assert found.plural == plural

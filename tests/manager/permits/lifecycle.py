@@ -69,7 +69,7 @@ class Life:
         self.key = Ed25519PrivateKey.generate()
         self.public[ed25519.key_id(ed25519.raw(self.key))] = ed25519.raw(self.key)
 
-    def take(self, changed: tuple[Manifest, Transition | None]) -> "Life":
+    def take(self, changed: tuple[Manifest, Transition | None]) -> Life:
         """Record a transition."""
         status, step = changed
         assert step is not None
@@ -84,36 +84,36 @@ class Life:
         found: Manifest = self.permit["status"]
         return found
 
-    def ask(self, phase: str, actor: Manifest, **wanted: Any) -> "Life":
+    def ask(self, phase: str, actor: Manifest, **wanted: Any) -> Life:
         """Request a transition, as a user does."""
         change = apply_request(self.permit, self.status | {"phase": phase} | wanted, actor, self.now)
         return self.take((change.status, change.step))
 
-    def created(self) -> "Life":
+    def created(self) -> Life:
         """Advance to Created."""
         return self.take(manager_steps.create(self.permit, self.now))
 
-    def requested(self, **kind: Any) -> "Life":
+    def requested(self, **kind: Any) -> Life:
         """Advance to Requested."""
         return self.created().take(manager_steps.await_review(self.status, snapshot(**kind), self.now))
 
-    def approved(self, **kind: Any) -> "Life":
+    def approved(self, **kind: Any) -> Life:
         """Advance to Approved, with two approvals."""
         return self.requested(**kind).ask("Approved", BOB).ask("Approved", CAROL)
 
-    def begun(self, **kind: Any) -> "Life":
+    def begun(self, **kind: Any) -> Life:
         """Advance to just before the first write."""
         return self.approved(**kind).take(manager_steps.begin(self.status, self.now))
 
-    def active(self, **kind: Any) -> "Life":
+    def active(self, **kind: Any) -> Life:
         """Advance to Active."""
         return self.begun(**kind).take(manager_steps.activate(self.status, self.now))
 
-    def failed(self) -> "Life":
+    def failed(self) -> Life:
         """Advance to Failed, after the activation was rolled back."""
         return self.begun().take(manager_steps.fail(self.status, "ResourceApplyFailed", "Role solar/reader: no", self.now))
 
-    def auto(self) -> "Life":
+    def auto(self) -> Life:
         """Approve automatically."""
         return self.created().take(manager_steps.auto_approve(self.status, snapshot(auto=True, required=1), self.now))
 

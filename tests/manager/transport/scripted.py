@@ -59,7 +59,7 @@ class Server:
         self.heard = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
 
-    async def __aenter__(self) -> "Server":
+    async def __aenter__(self) -> Server:
         self._server = await asyncio.start_server(self._accept, "127.0.0.1", 0, ssl=self.tls)
         self.port: int = self._server.sockets[0].getsockname()[1]
         return self
@@ -181,7 +181,7 @@ async def gather(stream: Stream, into: list[bytes]) -> None:
         into.append(line)  # noqa: PERF401 - a comprehension would lose the lines
 
 
-def cancel_on_connecting(monkeypatch: pytest.MonkeyPatch, wire: type[asyncio.Protocol], task: "asyncio.Task[Any]") -> None:
+def cancel_on_connecting(monkeypatch: pytest.MonkeyPatch, wire: type[asyncio.Protocol], task: asyncio.Task[Any]) -> None:
     """Cancel a task after its connection opens, but before the task resumes."""
     made = wire.connection_made
 

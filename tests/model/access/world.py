@@ -14,7 +14,7 @@ class Permit:
     user: str
     template: str
     grant: str
-    extends: "Permit | None" = None
+    extends: Permit | None = None
     end: float = 0  # in the seconds of `Site`; 0 without an approval, and after an early end
     data: frozenset[str] | None = None  # the UIDs of the claims that a follow-up must continue
 

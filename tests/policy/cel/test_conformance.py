@@ -83,7 +83,7 @@ def _exact(found: Any, wanted: Any) -> bool:
     if name_of(found) != name_of(wanted):
         return False
     if isinstance(wanted, list):
-        return len(found) == len(wanted) and all(map(_exact, found, wanted))
+        return len(found) == len(wanted) and all(map(_exact, found, wanted, strict=True))
     if isinstance(wanted, dict):
         return set(found) == set(wanted) and all(_exact(found[key], wanted[key]) for key in wanted)
     if isinstance(wanted, float) and wanted != wanted:

@@ -2,7 +2,7 @@
 
 | Oracle | Exceptions | Reason |
 | --- | --- | --- |
-| cel-expr-python (Python >= 3.12) | ordering with NaN | Kubernetes returns an error there, and the oracle does not |
+| cel-expr-python | ordering with NaN | Kubernetes returns an error there, and the oracle does not |
 | cel-python | type errors | it has no checker, so expressions that Copyhold refuses are skipped |
 | | logic, equality, `has`, bools as strings, division by -0.0 | its results there are known to be wrong |
 """
@@ -104,7 +104,7 @@ def same(a: Any, b: Any) -> bool:
     if isinstance(a, float) and isinstance(b, float):
         return a == b or (math.isnan(a) and math.isnan(b))
     if isinstance(a, list) and isinstance(b, list):
-        return len(a) == len(b) and all(map(same, a, b))
+        return len(a) == len(b) and all(map(same, a, b, strict=True))
     if isinstance(a, dict) and isinstance(b, dict):
         return a.keys() == b.keys() and all(same(a[key], b[key]) for key in a)
     return type(a) is type(b) and bool(a == b)

@@ -272,6 +272,6 @@ def test_the_snapshot_changes_only_with_a_render(names: list[str]) -> None:
     for name in names:
         try:
             status = ended(takes[name](status))
-        except (ValueError, KeyError):
+        except ValueError, KeyError:
             continue
         assert {field: status[field] for field in snapshot_} == snapshot_

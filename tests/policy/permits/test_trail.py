@@ -187,13 +187,13 @@ values = st.recursive(st.none() | st.booleans() | st.integers() | texts, lambda 
 @given(life=st.lists(steps, min_size=1, max_size=5), data=st.data())
 def test_any_change_of_any_field_of_any_transition_is_found(life: list[Transition], data: st.DataObject):
     transitions = trail(*life)["transitions"]
-    index = data.draw(st.integers(0, len(life) - 1), "transition")
-    field = data.draw(st.sampled_from([*sorted(transitions[index]), "until", "previous", "eventTimes"]), "field")
+    index = data.draw(st.integers(0, len(life) - 1), label="transition")
+    field = data.draw(st.sampled_from([*sorted(transitions[index]), "until", "previous", "eventTimes"]), label="field")
     changed = copy.deepcopy(transitions)
-    if data.draw(st.booleans(), "take it out"):
+    if data.draw(st.booleans(), label="take it out"):
         changed[index].pop(field, None)
     else:
-        changed[index][field] = data.draw(values, "value")
+        changed[index][field] = data.draw(values, label="value")
     same = json.dumps(changed, sort_keys=True) == json.dumps(transitions, sort_keys=True)
     found = flaw(changed)
     assert (found is None) == same
@@ -203,10 +203,12 @@ def test_any_change_of_any_field_of_any_transition_is_found(life: list[Transitio
 @given(life=st.lists(steps, max_size=4), data=st.data())
 def test_change_of_a_nested_field_is_found(life: list[Transition], data: st.DataObject):
     transitions = trail(LIFE[0], *life)["transitions"]
-    index = data.draw(st.integers(0, len(life)), "transition")
+    index = data.draw(st.integers(0, len(life)), label="transition")
     changed = copy.deepcopy(transitions)
-    part = data.draw(st.sampled_from(["name", "type", "uid", "groups"]), "part")
-    changed[index]["actor"][part] = data.draw(texts.filter(lambda text: text != transitions[index]["actor"].get(part)), "value")
+    part = data.draw(st.sampled_from(["name", "type", "uid", "groups"]), label="part")
+    changed[index]["actor"][part] = data.draw(
+        texts.filter(lambda text: text != transitions[index]["actor"].get(part)), label="value"
+    )
     assert flaw(changed) == (index, Flaw.HASH)
 
 

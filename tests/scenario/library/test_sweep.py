@@ -44,7 +44,7 @@ class Story:
     number: int
     writes: int = 0
     dead: bool = False
-    running: list["asyncio.Future[Response]"] = field(default_factory=list)
+    running: list[asyncio.Future[Response]] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         self.prefix = f"s{self.number}-"

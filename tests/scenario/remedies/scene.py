@@ -178,7 +178,7 @@ class Scene:
         self.stage.condition(self.parent)
         return json.dumps(self.stage.read(self.parent)["status"]).replace('\\"', '"')
 
-    def says(self, *texts: str, hear: "Callable[[Scene], str]" = status) -> str:
+    def says(self, *texts: str, hear: Callable[[Scene], str] = status) -> str:
         """Wait until a message has all texts, in which `{a}` and `{b}` stand for the namespaces. Returns the message."""
 
         def check() -> str:

@@ -66,7 +66,7 @@ class Attempt:
         self.reply.expect(201)
         eventually(self.outcome)
 
-    def succeeds(self) -> "Attempt":
+    def succeeds(self) -> Attempt:
         """Wait until the write has succeeded."""
 
         def look() -> bool:
@@ -114,7 +114,7 @@ def _report(parent: Manifest) -> tuple[bool, str]:
 class User:
     """A user with a role. The user's parents name `account`, unless they are instances."""
 
-    scene: "Scene"
+    scene: Scene
     role: Role
     name: str
     api: Api

@@ -35,7 +35,7 @@ class Backup:
         stage.ready(instance)
         self.template, self.instance, self.secret = map(stage.read, (template, instance, ref("v1", "Secret", "db", self.space)))
 
-    def lose(self) -> "Backup":
+    def lose(self) -> Backup:
         """Delete all three. The garbage collector of a new server may not know the instance's kind yet."""
         for each in (self.instance, self.secret, self.template):
             self.stage.delete(each)

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 from click.testing import CliRunner, Result
 
@@ -11,10 +11,8 @@ from manager.kube.client import ApiCluster
 from tests.realserver.access import Access
 from tests.support.real import connect
 
-T = TypeVar("T")
 
-
-def within(server: Access, work: Callable[[ApiCluster], Coroutine[Any, Any, T]]) -> T:
+def within[T](server: Access, work: Callable[[ApiCluster], Coroutine[Any, Any, T]]) -> T:
     """Run `work` with an administrator's client."""
 
     async def all_of_it() -> T:

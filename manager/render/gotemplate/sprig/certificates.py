@@ -1,5 +1,7 @@
 """Generates self-signed and CA-signed certificates with the same fields as sprig."""
 
+from __future__ import annotations
+
 import ipaddress
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -45,7 +47,7 @@ class Certificate(JsonObject):
 class _Signer:
     """A CA certificate and its key."""
 
-    certificate: "x509.Certificate"
+    certificate: x509.Certificate
     key: keys.Key
 
 
@@ -95,7 +97,7 @@ def _issue(context: CallContext, asked: _Request, key: keys.Key, by: _Signer | N
 
 def _extensions(
     asked: _Request, others: Sequence[str | ipaddress.IPv4Address | ipaddress.IPv6Address], key: keys.Key, foreign: bytes | None
-) -> "Iterator[tuple[x509.ExtensionType, bool]]":
+) -> Iterator[tuple[x509.ExtensionType, bool]]:
     """Yield (extension, critical) in Go's order. `foreign` is the key identifier of the signing CA, if there is one."""
     from cryptography import x509
     from cryptography.x509.oid import ExtendedKeyUsageOID
@@ -123,7 +125,7 @@ def _extensions(
         yield x509.SubjectAlternativeName(names), not asked.name
 
 
-def _identifier(certificate: "x509.Certificate") -> bytes | None:
+def _identifier(certificate: x509.Certificate) -> bytes | None:
     """Return the subject key identifier of the certificate, if it has one."""
     from cryptography import x509
 
@@ -182,7 +184,7 @@ def _signer(context: CallContext, ca: Certificate) -> _Signer:
     return _Signer(certificate, key)
 
 
-def _certificate(context: CallContext, data: bytes) -> "x509.Certificate":
+def _certificate(context: CallContext, data: bytes) -> x509.Certificate:
     """Parse a certificate, including all lazily parsed fields that are used later. Raises CallError."""
     from cryptography import x509
     from cryptography.exceptions import UnsupportedAlgorithm
@@ -191,7 +193,7 @@ def _certificate(context: CallContext, data: bytes) -> "x509.Certificate":
     try:
         found = x509.load_pem_x509_certificate(data)
         _ = found.subject, found.public_key(), found.extensions
-    except (ValueError, UnsupportedAlgorithm, x509.DuplicateExtension):
+    except ValueError, UnsupportedAlgorithm, x509.DuplicateExtension:
         raise CallError("unable to decode certificate") from None
     return found
 

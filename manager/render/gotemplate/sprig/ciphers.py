@@ -1,5 +1,7 @@
 """Checksums, AES, and passwords derived from a master password."""
 
+from __future__ import annotations
+
 import base64
 import hashlib
 import hmac
@@ -38,7 +40,7 @@ def _adler32(text: str) -> str:
     return str(zlib.adler32(encoded(text)))
 
 
-def _cipher(password: str, vector: bytes) -> "Cipher[modes.CBC]":
+def _cipher(password: str, vector: bytes) -> Cipher[modes.CBC]:
     """Build an AES-256 cipher. The key is the password, truncated or padded with zeros."""
     from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes  # imported late: it is rarely needed
 

@@ -3,8 +3,10 @@
 Keys use the random source of the `cryptography` library. They can be generated only if the execution has a random source too.
 """
 
+from __future__ import annotations
+
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Final, TypeAlias
+from typing import TYPE_CHECKING, Final
 
 from manager.render.gotemplate.errors import CallError, Exceeded
 from manager.render.gotemplate.function import CallContext, Functions, TemplateFunction
@@ -17,7 +19,7 @@ if TYPE_CHECKING:
     from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey
     from cryptography.hazmat.primitives.asymmetric.types import PrivateKeyTypes
 
-Key: TypeAlias = "RSAPrivateKey | EllipticCurvePrivateKey | Ed25519PrivateKey"
+type Key = RSAPrivateKey | EllipticCurvePrivateKey | Ed25519PrivateKey
 
 LONGEST: Final = 4 << 10
 """The maximum length of a PEM key. A 4096-bit RSA key fits; validating a larger key takes seconds."""
@@ -35,31 +37,31 @@ def _parsing_steps(characters: int) -> int:
     return 500 + characters**3 // 95_000
 
 
-def _rsa(bits: int) -> "RSAPrivateKey":
+def _rsa(bits: int) -> RSAPrivateKey:
     from cryptography.hazmat.primitives.asymmetric import rsa  # always imported late: most templates need no keys
 
     return rsa.generate_private_key(65537, bits)
 
 
-def _dsa() -> "PrivateKeyTypes":
+def _dsa() -> PrivateKeyTypes:
     from cryptography.hazmat.primitives.asymmetric import dsa
 
     return dsa.generate_private_key(2048)
 
 
-def _ecdsa() -> "PrivateKeyTypes":
+def _ecdsa() -> PrivateKeyTypes:
     from cryptography.hazmat.primitives.asymmetric import ec
 
     return ec.generate_private_key(ec.SECP256R1())
 
 
-def _ed25519() -> "PrivateKeyTypes":
+def _ed25519() -> PrivateKeyTypes:
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
     return Ed25519PrivateKey.generate()
 
 
-_TYPES: Final[Mapping[str, Callable[[], "PrivateKeyTypes"]]] = {
+_TYPES: Final[Mapping[str, Callable[[], PrivateKeyTypes]]] = {
     "rsa": lambda: _rsa(4096),
     "dsa": _dsa,
     "ecdsa": _ecdsa,
@@ -84,7 +86,7 @@ def common(context: CallContext) -> Key:
     return _rsa(2048)
 
 
-def read(context: CallContext, text: str) -> "PrivateKeyTypes":
+def read(context: CallContext, text: str) -> PrivateKeyTypes:
     """Parse a PEM private key. Raises CallError, and Exceeded if the text is too long."""
     from cryptography.exceptions import UnsupportedAlgorithm
     from cryptography.hazmat.primitives.serialization import load_pem_private_key
@@ -94,7 +96,7 @@ def read(context: CallContext, text: str) -> "PrivateKeyTypes":
     context.budget.slow(_parsing_steps(len(text)))
     try:
         key = load_pem_private_key(encoded(text), None)
-    except (ValueError, TypeError, UnsupportedAlgorithm):
+    except ValueError, TypeError, UnsupportedAlgorithm:
         raise CallError("the text is not a PEM private key, or the key is encrypted") from None
     return key
 
@@ -118,7 +120,7 @@ def signing(context: CallContext, key: Key) -> None:
     context.budget.slow(_SIGNING_2048 * key.key_size**3 // 2048**3 if isinstance(key, RSAPrivateKey) else _SIGNING)
 
 
-def written(key: "PrivateKeyTypes") -> str:
+def written(key: PrivateKeyTypes) -> str:
     """Encode the key as sprig does: PKCS #8 for Ed25519, and the traditional OpenSSL format for other types."""
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
     from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat

@@ -65,19 +65,19 @@ class Moment:
         """Nanoseconds since 1970."""
         return self.seconds * 1_000_000_000 + self.nanos
 
-    def moved(self, nanos: int) -> "Moment":
+    def moved(self, nanos: int) -> Moment:
         """Return the time `nanos` nanoseconds later."""
         seconds, rest = divmod(self.total + nanos, 1_000_000_000)
         return Moment(seconds, rest, self.offset, self.zone)
 
-    def later(self, years: int, months: int, days_: int) -> "Moment":
+    def later(self, years: int, months: int, days_: int) -> Moment:
         """Add years, months and days, keeping the time of day. Days beyond the end of a month carry over to the next month."""
         date = self.date
         more, month = divmod(date.month - 1 + months, 12)
         day = days(date.year + years + more, month + 1, date.day) + days_
         return Moment(day * DAY + self.local % DAY - self.offset, self.nanos, self.offset, self.zone)
 
-    def within(self, zone: str) -> "Moment":
+    def within(self, zone: str) -> Moment:
         """Return the same instant in a named time zone. An unknown zone means UTC."""
         known = _zone(zone)
         if known is None:
@@ -95,7 +95,7 @@ ZERO = Moment(_EARLIEST)
 def _load_zone(name: str) -> ZoneInfo | None:
     try:
         return ZoneInfo(name)
-    except (ZoneInfoNotFoundError, ValueError, OSError):  # OSError: the name is a directory in the zone database
+    except ZoneInfoNotFoundError, ValueError, OSError:  # OSError: the name is a directory in the zone database
         return None
 
 

@@ -61,7 +61,7 @@ class ApiUse:
         try:
             for tree in trees("", template.decode(), _AnyFunction()).values():
                 _Tree(self._groups).visit(tree, is_root=True)  # any caller may pass the root context to a `define`
-        except (_Doubt, TemplateError, UnicodeDecodeError, RecursionError):
+        except _Doubt, TemplateError, UnicodeDecodeError, RecursionError:
             self.give_up()
 
 

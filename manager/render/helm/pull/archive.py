@@ -79,7 +79,7 @@ def _inspect(archive: bytes, findings: Findings, budget: ArchiveBudget, depth: i
                     findings.remote_schema |= _refers_outside(text)
                 elif is_subchart:
                     _inspect(text, findings, budget, depth + 1)
-    except (tarfile.TarError, OSError, EOFError, zlib.error, ValueError):
+    except tarfile.TarError, OSError, EOFError, zlib.error, ValueError:
         raise InvalidChart("the response is not a chart archive") from None
 
 
@@ -111,6 +111,6 @@ def _refers_outside(schema: bytes) -> bool:
 
     try:
         json.loads(schema, object_pairs_hook=look)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return True
     return outside

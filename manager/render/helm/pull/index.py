@@ -29,7 +29,7 @@ def entries(text: bytes, name: str) -> list[IndexEntry]:
     """The versions of a chart, in the order of the index; empty when it has no such chart. Raises Unreachable."""
     try:
         found = _versions(text, name)
-    except (yaml.YAMLError, ValueError, RecursionError):
+    except yaml.YAMLError, ValueError, RecursionError:
         raise Unreachable("its index.yaml is not the index of a chart repository") from None
     return [entry for each in found if (entry := _entry(each)) is not None] if isinstance(found, list) else []
 

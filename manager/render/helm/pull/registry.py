@@ -57,7 +57,7 @@ def fetch(web: Web, job: PullJob, reference: str) -> bytes:
     return session.archive(session.place.digest or session.place.tag or _tag(session, job.version))
 
 
-def _check_tag(session: "_Session", version: str) -> None:
+def _check_tag(session: _Session, version: str) -> None:
     """As in helm, a version beside a digest must name the same chart, unless the registry has no such tag."""
     wanted = version.replace("+", "_")
     tag = session.place.tag or wanted
@@ -97,7 +97,7 @@ def _parse_reference(reference: str) -> _Reference:
     return _Reference(ALIASES.get(host, host) + port, path.removeprefix("/"), tag.replace("+", "_"), digest)
 
 
-def _tag(session: "_Session", wanted: str) -> str:
+def _tag(session: _Session, wanted: str) -> str:
     """Return the tag for a version or constraint. A tag cannot contain `+`, so helm writes `_` instead."""
     if _EXACT.fullmatch(wanted):
         return wanted.replace("+", "_")
@@ -216,7 +216,7 @@ def _digest(content: bytes) -> str:
 def _json(answer: HttpAnswer) -> dict[str, Any]:
     try:
         found = json.loads(answer.body)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         found = None
     if not isinstance(found, dict):
         raise Unreachable("the registry does not answer with JSON")
@@ -230,7 +230,7 @@ def _docker_config_login(docker_config: str, place: _Reference) -> str:
     try:
         auths = json.loads(docker_config)["auths"]
         entries = {_scope(key): value for key, value in auths.items() if isinstance(value, dict)}
-    except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+    except ValueError, KeyError, TypeError, AttributeError, RecursionError:
         raise Unreachable("the .dockerconfigjson of the credentials is not a JSON object with `auths`") from None
     fitting = [scope for scope in entries if f"{place.host}/{place.repository}/".startswith(f"{scope}/")]
     return _entry_login(entries[max(fitting, key=len)]) if fitting else ""
@@ -249,7 +249,7 @@ def _entry_login(entry: Mapping[str, Any]) -> str:
         return basic(username, password)
     try:
         name, _, word = b64decode(entry["auth"], validate=True).decode().partition(":")
-    except (KeyError, TypeError, ValueError, NotBase64):
+    except KeyError, TypeError, ValueError, NotBase64:
         raise Unreachable(
             "the .dockerconfigjson of the credentials has neither `auth` nor user name and password for the registry"
         ) from None

@@ -12,7 +12,7 @@ from dataclasses import field
 from functools import cache
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from ipaddress import ip_address, ip_network
-from typing import Final, TypeAlias
+from typing import Final
 from urllib.parse import SplitResult, quote, urljoin, urlsplit
 
 from apis.values import value_class
@@ -29,7 +29,7 @@ AS_WRITTEN: Final = "%/?:@!$&'()*+,;="
 """The characters that are not escaped in a path or query, besides letters, digits and `_.-~` (RFC 3986), as in Go."""
 
 NO_URL: Final = "the URL of the repository, or one that it names, is invalid"
-Origin: TypeAlias = tuple[str, str, int]
+type Origin = tuple[str, str, int]
 
 
 @value_class

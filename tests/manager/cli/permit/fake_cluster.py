@@ -172,7 +172,7 @@ class FakeCluster:
     watched_since: str | None = None
 
     @property
-    def client(self) -> "FakeCluster":
+    def client(self) -> FakeCluster:
         """The fake is its own client."""
         return self
 

@@ -235,7 +235,6 @@ async def test_only_the_replica_with_the_shard_sends_and_reports(setup: Setup) -
 
 
 async def test_a_sender_stops_although_a_message_arrives_at_that_moment(setup: Setup) -> None:
-    """On Python 3.11, `asyncio.wait_for` would ignore that cancellation, and the controller would not stop."""
     sender, waiting = setup.notifier.senders["hook"], asyncio.Event()
     task = asyncio.create_task(sender.run(lambda: bool(waiting.set())))
     await waiting.wait()

@@ -22,7 +22,7 @@ sys.stdin.read()
 
 
 @pytest.fixture
-def other(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[tuple["subprocess.Popen[str]", Path]]:
+def other(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[tuple[subprocess.Popen[str], Path]]:
     """Another process, and its folder next to that of this process."""
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     command = [sys.executable, "-c", OTHER, str(tmp_path)]
@@ -32,7 +32,7 @@ def other(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[tuple["su
         process.kill()
 
 
-def test_folder_of_a_killed_process_is_removed_by_the_next(other: tuple["subprocess.Popen[str]", Path], tmp_path: Path) -> None:
+def test_folder_of_a_killed_process_is_removed_by_the_next(other: tuple[subprocess.Popen[str], Path], tmp_path: Path) -> None:
     """In a container, temporary files outlive the process and use memory."""
     process, left = other
     process.kill()
@@ -45,7 +45,7 @@ def test_folder_of_a_killed_process_is_removed_by_the_next(other: tuple["subproc
     assert list(tmp_path.iterdir()) == []
 
 
-def test_folder_of_a_running_process_stays(other: tuple["subprocess.Popen[str]", Path]) -> None:
+def test_folder_of_a_running_process_stays(other: tuple[subprocess.Popen[str], Path]) -> None:
     _, theirs = other
     for _ in range(2):
         TempDir().remove()

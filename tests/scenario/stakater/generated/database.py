@@ -50,12 +50,12 @@ class Database:
         values = {"valuesTemplate": "port: {{ .parameters.PORT }}"} if self.kind == "v2" else {"values": "port: ${PORT}"}
         return {"helm": {"chart": {"repository": chart}, "releaseName": "db", **values}}
 
-    def install(self) -> "Database":
+    def install(self) -> Database:
         """Create the instance, and wait until it is Ready."""
         self.stage.ready(self.create().instance, timeout=60)
         return self
 
-    def create(self) -> "Database":
+    def create(self) -> Database:
         """Create the instance."""
         sync = self._sync["mode"] != "off"
         if self.kind == "v2":
