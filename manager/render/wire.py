@@ -1,5 +1,7 @@
 """The limits, frame format and process environment that the pool and its workers share. It imports no models or templates."""
 
+from __future__ import annotations
+
 import os
 import sysconfig
 from collections.abc import Iterable
