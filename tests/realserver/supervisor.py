@@ -5,12 +5,11 @@ test run's process `pid` has ended.
 """
 
 import os
-import select
 import shutil
 import signal
 import sys
-from collections.abc import Callable
 from pathlib import Path
+from time import sleep
 
 from tests.realserver.access import write_private
 from tests.realserver.lock import held
@@ -24,11 +23,11 @@ def main(folder: Path, programs: Path, run: int) -> None:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with held(folder / ALIVE, timeout=5):
         try:
-            gone = _death_of(run)
             with RealServer(programs) as server:
                 write_private(folder / ACCESS, server.access.dump())
                 why = None
-                while why is None and not gone():
+                while why is None and not _has_ended(run):
+                    sleep(0.5)
                     why = server.failed()
                 if why is not None:
                     raise NotReady(why)
@@ -41,21 +40,13 @@ def main(folder: Path, programs: Path, run: int) -> None:
             raise
 
 
-def _death_of(pid: int) -> Callable[[], bool]:
-    """Return a function that waits up to half a second and reports whether the process has ended, even as a zombie."""
-    if sys.platform == "linux":
-        poll = select.poll()
-        poll.register(os.pidfd_open(pid), select.POLLIN)
-        return lambda: bool(poll.poll(500))
-    return lambda: bool(select.select([], [], [], 0.5)) and not _exists(pid)
-
-
-def _exists(pid: int) -> bool:
+def _has_ended(pid: int) -> bool:
+    """Whether the process has ended, on Linux even as a zombie. Python from conda-forge lacks `pidfd_open`."""
     try:
         os.kill(pid, 0)
-    except ProcessLookupError:
-        return False
-    return True
+        return sys.platform == "linux" and Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "Z"
+    except ProcessLookupError, FileNotFoundError:
+        return True
 
 
 if __name__ == "__main__":
