@@ -1,6 +1,9 @@
+//go:build !goexperiment.jsonv2
+
 // Executes templates as Go and sprig do: reads one JSON object per line, {"template", "data", "missingkey", "plain"}, and answers each
 // with one, {"output"} or {"error"}. A plain template has the functions of text/template alone. Numbers of the data are int64 where they
 // are integers that fit, otherwise float64, as in Kubernetes; slices have no capacity beyond their length.
+// Build it with GOEXPERIMENT=nojsonv2.
 package main
 
 import (
