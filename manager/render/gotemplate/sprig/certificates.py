@@ -179,7 +179,9 @@ def _signer(context: CallContext, ca: Certificate) -> _Signer:
     certificate = _certificate(context, encoded(ca.cert))
     with _error_prefix("error parsing private key"):
         key = keys.parsed(context, ca.key)
-    if key.public_key() != certificate.public_key():
+    with keys.allowing_dsa():
+        certified = certificate.public_key()
+    if key.public_key() != certified:
         raise CallError("error creating certificate: x509: provided PrivateKey doesn't match parent's PublicKey")
     return _Signer(certificate, key)
 
@@ -192,7 +194,8 @@ def _certificate(context: CallContext, data: bytes) -> x509.Certificate:
     context.budget.slow(len(data) // 2)
     try:
         found = x509.load_pem_x509_certificate(data)
-        _ = found.subject, found.public_key(), found.extensions
+        with keys.allowing_dsa():
+            _ = found.subject, found.public_key(), found.extensions
     except ValueError, UnsupportedAlgorithm, x509.DuplicateExtension:
         raise CallError("unable to decode certificate") from None
     return found

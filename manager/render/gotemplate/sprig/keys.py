@@ -5,7 +5,9 @@ Keys use the random source of the `cryptography` library. They can be generated 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+import warnings
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final
 
 from manager.render.gotemplate.errors import CallError, Exceeded
@@ -37,6 +39,19 @@ def _parsing_steps(characters: int) -> int:
     return 500 + characters**3 // 95_000
 
 
+@contextmanager
+def allowing_dsa() -> Iterator[None]:
+    """Ignore the warning of `cryptography` that DSA is deprecated: sprig generates and reads DSA keys.
+
+    The filters belong to the whole process. That is safe, because a render worker executes one function at a time.
+    """
+    from cryptography.utils import CryptographyDeprecationWarning
+
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "DSA is deprecated", CryptographyDeprecationWarning)
+        yield
+
+
 def _rsa(bits: int) -> RSAPrivateKey:
     from cryptography.hazmat.primitives.asymmetric import rsa  # always imported late: most templates need no keys
 
@@ -46,7 +61,8 @@ def _rsa(bits: int) -> RSAPrivateKey:
 def _dsa() -> PrivateKeyTypes:
     from cryptography.hazmat.primitives.asymmetric import dsa
 
-    return dsa.generate_private_key(2048)
+    with allowing_dsa():
+        return dsa.generate_private_key(2048)
 
 
 def _ecdsa() -> PrivateKeyTypes:
@@ -95,7 +111,8 @@ def read(context: CallContext, text: str) -> PrivateKeyTypes:
         raise Exceeded(f"a private key has at most {LONGEST} characters")
     context.budget.slow(_parsing_steps(len(text)))
     try:
-        key = load_pem_private_key(encoded(text), None)
+        with allowing_dsa():
+            key = load_pem_private_key(encoded(text), None)
     except ValueError, TypeError, UnsupportedAlgorithm:
         raise CallError("the text is not a PEM private key, or the key is encrypted") from None
     return key

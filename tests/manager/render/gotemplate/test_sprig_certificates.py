@@ -10,6 +10,7 @@ import bcrypt
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import dsa, ec, ed25519, rsa, x25519
+from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import (
     BestAvailableEncryption,
     Encoding,
@@ -22,6 +23,7 @@ from cryptography.hazmat.primitives.serialization import (
 from manager.render.gotemplate.errors import TemplateError
 from manager.render.gotemplate.functions import FUNCTIONS as BUILTIN
 from manager.render.gotemplate.sprig import FUNCTIONS
+from manager.render.gotemplate.sprig.keys import allowing_dsa
 from manager.render.gotemplate.template import parse
 from tests.support.gotemplate import Case, Go
 from tests.support.sprigrows import executed
@@ -45,6 +47,13 @@ def on(curve: ec.EllipticCurve, form: PrivateFormat = TRADITIONAL) -> str:
 def made_rsa(bits: int) -> rsa.RSAPrivateKey:
     """A key for all tests of the process."""
     return rsa.generate_private_key(65537, bits)
+
+
+@cache
+@allowing_dsa()
+def made_dsa() -> Any:
+    """A key for all tests of the process."""
+    return dsa.generate_private_key(1024)
 
 
 KEYS = {
@@ -98,7 +107,7 @@ REFUSED = {
         made_rsa(1024).private_bytes(Encoding.PEM, PKCS8, BestAvailableEncryption(b"x")).decode()
     ),
     "a key that cannot sign": lambda: text_of(x25519.X25519PrivateKey.from_private_bytes(SEED)),
-    "a DSA key": lambda: text_of(dsa.generate_private_key(1024), TRADITIONAL),
+    "a DSA key": lambda: text_of(made_dsa(), TRADITIONAL),
     "a key of another length": lambda: KEYS["rsa"]().replace("\nMII", "\nMIJ", 1),
 }
 
@@ -109,6 +118,18 @@ def test_invalid_key_is_refused_as_by_go(go: Go, key: Callable[[], str]) -> None
     case = given('{{ genCAWithKey "ca" 1 .key }}', key=key())
     for outcome in (executed(case), go.outcome(case)):
         assert "error calling genCAWithKey: " in outcome.error
+
+
+def test_dsa_key_and_certificate_are_read_without_a_warning() -> None:
+    key, name = made_dsa(), x509.Name.from_rfc4514_string("CN=ca")
+    certificate = x509.CertificateBuilder(name, name, key.public_key(), 1, NOON, NOON).sign(key, SHA256())
+    data = {"cert": certificate.public_bytes(Encoding.PEM).decode(), "key": text_of(key, TRADITIONAL)}
+
+    custom = "{{ with buildCustomCert (b64enc .cert) (b64enc .key) }}{{ .Cert }}{{ .Key }}{{ end }}"
+    assert rendered(None, given(custom, **data)) == data["cert"] + data["key"]
+    assert "use rsa, ecdsa or ed25519" in executed(given("{{ genCAWithKey `ca` 1 .key }}", **data)).error
+    other_key = "{{ genSignedCertWithKey `x` nil nil 1 (buildCustomCert (b64enc .cert) (b64enc .ed)) .ed }}"
+    assert "doesn't match parent's PublicKey" in executed(given(other_key, "ed", **data)).error
 
 
 @pytest.mark.soak
@@ -123,6 +144,7 @@ def test_new_key_has_the_same_type_and_format_as_in_go(go: Go, type_: str) -> No
     assert rendered(None, given(custom, "ed", key=theirs)) == theirs
 
 
+@allowing_dsa()
 def kind_of(text: str) -> tuple[Any, ...]:
     """The PEM label, the number of lines, the class and the size of a key."""
     key = load_pem_private_key(text.encode(), None)
