@@ -1,4 +1,4 @@
-"""The conformance tests of the CEL specification pass, except a short list with a reason for each."""
+"""The conformance tests of the CEL specification pass, except those that are listed with a reason."""
 
 import base64
 import json
@@ -18,12 +18,41 @@ from tests.support import required_programs
 
 pytestmark = pytest.mark.soak
 
-MAPPED = "Kubernetes refuses an IPv4-mapped IPv6 address"
+UNORDERED = "the cel-go of Kubernetes also fails to order NaN"
+TOO_LONG = "a duration is at most 292 years, as in the cel-go of Kubernetes"
+NO_DECAY = "the cel-go of Kubernetes also deduces the type of one operand instead of type(dyn)"
 EXCEPTIONS = {
-    "network_ext/ipv4/ipv4_equals_ipv6": MAPPED,
-    "network_ext/ipv4/ipv4_not_equals_ipv6": MAPPED,
-    "lists_ext/range/negative_error": "the cel-go of Kubernetes returns an empty list",
+    **{
+        f"comparisons/{operator}_literal/not_{operator}_{operands}": UNORDERED
+        for operator in ("lt", "lte", "gt", "gte")
+        for operands in (
+            "double_nan",
+            "double_nan_left",
+            "double_nan_right",
+            "dyn_double_nan_int",
+            "dyn_double_nan_uint",
+            "dyn_int_double_nan",
+            "dyn_uint_double_nan",
+        )
+    },
+    "lists_ext/range/negative_error": "released conditions may rely on the empty list",
     "timestamps/duration_converters/get_milliseconds": "the cel-go of Kubernetes converts the whole duration",
+    "timestamps/duration_conversions/from_string_max": TOO_LONG,
+    "timestamps/duration_conversions/from_string_min": TOO_LONG,
+    "timestamps/duration_conversions/toString_duration_max": TOO_LONG,
+    "timestamps/duration_conversions/toString_duration_min": TOO_LONG,
+    "timestamps/timestamp_arithmetic/add_duration_to_duration_max": TOO_LONG,
+    "timestamps/timestamp_arithmetic/add_max_duration_to_min_time": TOO_LONG,
+    "timestamps/timestamp_arithmetic/subtract_duration_from_duration_min": TOO_LONG,
+    "timestamps/timestamp_arithmetic/subtract_max_duration_from_max_time": TOO_LONG,
+    "timestamps/timestamp_range/sub_time_duration_over": TOO_LONG,
+    "timestamps/timestamp_range/sub_time_duration_under": TOO_LONG,
+    "type_deductions/type_decay/type_free_param_list_concat": NO_DECAY,
+    "type_deductions/type_decay/type_free_param_list_decay": NO_DECAY,
+    "type_deductions/type_decay/type_free_param_list_decay_order_independent": NO_DECAY,
+    "type_deductions/type_decay/type_list_decay": NO_DECAY,
+    "type_deductions/type_decay/type_nested_list_decay": NO_DECAY,
+    "type_deductions/type_decay/type_ternary_decay": NO_DECAY,
 }
 
 UNSUPPORTED = re.compile(
@@ -123,6 +152,6 @@ def test_only_the_listed_conformance_cases_fail(pytestconfig: pytest.Config) -> 
     cases = [(name, case) for name, named in by_name.items() for case in named if not UNSUPPORTED.search(json.dumps(case))]
     failures = {name: f"{case['expr']} {failure}" for name, case in cases if (failure := _failure(case))}
 
-    assert len(cases) > 1700
+    assert len(cases) > 2000
     assert {name: failure for name, failure in failures.items() if name not in EXCEPTIONS} == {}
     assert failures.keys() == EXCEPTIONS.keys()
