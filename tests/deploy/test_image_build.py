@@ -60,7 +60,7 @@ def test_the_image_has_the_controller_and_helm_but_no_development_tools(pytestco
     go = json.loads(output("go", "env", "-json", "GOROOT", "GOMODCACHE", "GOCACHE"))
     offline = {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": "/downloads", "GOPROXY": "off", "GOTOOLCHAIN": "local"}
     paths = {"PATH": f"/base:{go['GOROOT']}/bin:/usr/local/bin:/usr/bin", "GOMODCACHE": "/modules", "GOCACHE": "/cache"}
-    host = list(filter(os.path.exists, ["/usr/bin", "/usr/lib", "/usr/lib64", sys.base_prefix, go["GOROOT"]]))
+    host = list(filter(os.path.exists, ["/usr/bin", "/usr/lib", "/usr/lib64", os.path.realpath(sys.base_prefix), go["GOROOT"]]))
     stages = [words for instruction, words in instructions() if instruction == "FROM"]
     for name in {next(word for word in words if not word.startswith("--")) for words in stages}:
         buildah.base_image(name, offline | paths, host)
