@@ -24,6 +24,7 @@ from apis.meta import Manifest
 from apis.problems import Problem, Unavailable
 from manager.transport.listener import Connection, Listener
 from manager.transport.server import Answer, Received, plain
+from policy.kube.deep_json import decode_json, limit_depth
 
 log = structlog.get_logger("copyhold")
 
@@ -136,13 +137,15 @@ class Server(Listener):
 def _request(body: bytes) -> Manifest | None:
     """Return the `request` of an AdmissionReview v1, or None for any other body."""
     try:
-        review = orjson.loads(body)
-    except orjson.JSONDecodeError:
+        review = decode_json(body)
+    except ValueError:
         return None
     if not isinstance(review, dict) or (review.get("apiVersion"), review.get("kind")) != (API_VERSION, KIND):
         return None
     request = review.get("request")
-    return request if isinstance(request, dict) and isinstance(request.get("uid"), str) else None
+    if not isinstance(request, dict) or not isinstance(request.get("uid"), str):
+        return None
+    return request | {key: limit_depth(request[key]) for key in ("object", "oldObject") if isinstance(request.get(key), dict)}
 
 
 def _result(response: Manifest) -> str:

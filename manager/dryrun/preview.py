@@ -26,8 +26,6 @@ from contextlib import suppress
 from dataclasses import field, replace
 from typing import TYPE_CHECKING, Any, Protocol
 
-import orjson
-
 from apis.intent import Identity
 from apis.meta import Manifest
 from apis.problems import Blocked, Conflict, Forbidden, Gone, ImpersonationDenied, Invalid, Problem, Rejected, Stale
@@ -41,6 +39,7 @@ from manager.reconcile.applying.transfer import PlannedTransfer
 from manager.reconcile.applying.writing import check_recreate
 from manager.reconcile.planning.creation import check_creation
 from manager.reconcile.planning.live import resource_of
+from policy.kube.deep_json import encode_json
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.exception_hooks import exception_hooks_of
 from policy.plan.messages.denials import rbac_remedy
@@ -197,7 +196,7 @@ class DryRun:
                 resource_for(decision),
                 key.namespace,
                 key.name,
-                orjson.dumps(body),
+                encode_json(body),
                 manager=field_manager(owner.manager),
                 actor=actor_for(owner),
                 proof=proof_for(owner),

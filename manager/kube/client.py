@@ -33,6 +33,7 @@ from manager.kube.warnings import Warnings
 from manager.transport.client import READ_TIMEOUT, TIMEOUT, Client
 from manager.transport.connections import NoHeaders
 from manager.transport.endpoint import Response
+from policy.kube.deep_json import encode_json, limit_depth
 
 PAGE = 500
 """The number of objects in one page of a list."""
@@ -378,7 +379,7 @@ class ApiCluster:
         request = request_info("PATCH", resource, namespace, name)
         path = object_path(resource, namespace, name, subresource)
         query = _patch_query(manager, "", dry_run=dry_run)
-        response = await self._send(request, path, query=query, headers=headers, body=orjson.dumps(patch))
+        response = await self._send(request, path, query=query, headers=headers, body=encode_json(patch))
         return with_kind(resource, parse_object(request, response))
 
     async def create(self, resource: Resource, namespace: str, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
@@ -387,7 +388,7 @@ class ApiCluster:
         generated = f"{metadata['generateName']}*" if metadata.get("generateName") else ""
         request = request_info("POST", resource, namespace, metadata.get("name") or generated)
         path, query = collection_path(resource, namespace), "dryRun=All" if dry_run else ""
-        response = await self._send(request, path, query=query, headers=_BODY + _JSON, body=orjson.dumps(manifest))
+        response = await self._send(request, path, query=query, headers=_BODY + _JSON, body=encode_json(manifest))
         return with_kind(resource, parse_object(request, response))
 
     async def check_patch(
@@ -397,7 +398,7 @@ class ApiCluster:
         request = request_info("PATCH", resource, namespace, name, apply=True, sensitive=sensitive)
         headers = _JSON_PATCH + _JSON + self.acting(actor)
         path = object_path(resource, namespace, name)
-        response = await self._send(request, path, query="dryRun=All", headers=headers, body=orjson.dumps(operations))
+        response = await self._send(request, path, query="dryRun=All", headers=headers, body=encode_json(operations))
         return with_kind(resource, parse_object(request, response))
 
     async def check_create(self, resource: Resource, manifest: Manifest, *, actor: Actor | None, sensitive: bool = False) -> None:
@@ -407,7 +408,7 @@ class ApiCluster:
         headers = _BODY + _METADATA + self.acting(actor)
         path = collection_path(resource, namespace)
         with suppress(AlreadyExists):
-            await self.send(request, path, query="dryRun=All", headers=headers, body=orjson.dumps(manifest))
+            await self.send(request, path, query="dryRun=All", headers=headers, body=encode_json(manifest))
 
     async def replace(self, resource: Resource, manifest: Manifest) -> Manifest:
         """Replace an object as the controller. Raises Stale if the resourceVersion is outdated."""
@@ -415,7 +416,7 @@ class ApiCluster:
         namespace, name = metadata.get("namespace") or "", metadata.get("name") or ""
         request = request_info("PUT", resource, namespace, name)
         path = object_path(resource, namespace, name)
-        response = await self._send(request, path, headers=_BODY + _JSON, body=orjson.dumps(manifest))
+        response = await self._send(request, path, headers=_BODY + _JSON, body=encode_json(manifest))
         return with_kind(resource, parse_object(request, response))
 
     async def delete(
@@ -457,7 +458,7 @@ class ApiCluster:
         self, request: RequestInfo, path: str, *, query: str = "", headers: str, body: bytes | None = None
     ) -> Manifest:
         """Send any request whose response is an object, with the same retries and checks as the other methods."""
-        return parse_object(request, await self._send(request, path, query=query, headers=headers, body=body))
+        return limit_depth(parse_object(request, await self._send(request, path, query=query, headers=headers, body=body)))
 
     def acting(self, actor: Actor | None) -> str:
         """The headers that impersonate a parent's ServiceAccount, with the parent's UID as the extra."""

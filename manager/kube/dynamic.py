@@ -6,8 +6,6 @@ from dataclasses import replace
 from time import monotonic
 from urllib.parse import quote, urlencode
 
-import orjson
-
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Conflict, Gone, Invalid, Stale, Unavailable
 from apis.reasons import Reason
@@ -15,6 +13,7 @@ from apis.values import value_class
 from manager.kube.client import ApiCluster
 from manager.kube.errors import RequestInfo
 from manager.kube.interfaces import Resource
+from policy.kube.deep_json import encode_json
 
 MANAGER = "copyhold-hands"
 """The default field manager for applies and edits."""
@@ -56,22 +55,22 @@ class DynamicClient:
     async def apply(self, manifest: Manifest, *, manager: str = "", force: bool = False) -> Manifest:
         """Server-side apply. Returns the stored object."""
         query = {"fieldManager": manager or MANAGER, "force": "true" if force else "false"}
-        return await self._send("PATCH", Ref.of(manifest), _APPLY, query, orjson.dumps(manifest))
+        return await self._send("PATCH", Ref.of(manifest), _APPLY, query, encode_json(manifest))
 
     async def edit(self, patch: Manifest, *, manager: str = "", subresource: str = "") -> Manifest:
         """Send a JSON merge patch to the object that its apiVersion, kind and metadata name. Returns the stored object."""
         query = {"fieldManager": manager or MANAGER}
-        return await self._send("PATCH", Ref.of(patch), _MERGE, query, orjson.dumps(patch), subresource)
+        return await self._send("PATCH", Ref.of(patch), _MERGE, query, encode_json(patch), subresource)
 
     async def create(self, manifest: Manifest, *, dry_run: bool = False) -> Manifest:
         """Create an object. With `dry_run`, the server validates it but does not store it."""
         query = {"fieldManager": MANAGER} | ({"dryRun": "All"} if dry_run else {})
-        return await self._send("POST", Ref.of(manifest), _JSON, query, orjson.dumps(manifest))
+        return await self._send("POST", Ref.of(manifest), _JSON, query, encode_json(manifest))
 
     async def delete(self, ref: Ref) -> None:
         """Delete an object with background propagation. Raises Gone if it does not exist."""
         options = {"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": "Background"}
-        await self._send("DELETE", ref, _JSON, body=orjson.dumps(options))
+        await self._send("DELETE", ref, _JSON, body=encode_json(options))
 
     async def _send(
         self,

@@ -1,19 +1,18 @@
 """Reads the objects in the API server's successful responses. A body of another form is Unavailable."""
 
-import orjson
-
 from apis.meta import Manifest
 from apis.problems import Unavailable
 from manager.kube.errors import RequestInfo, event_problem, unexpected
 from manager.kube.interfaces import Event, Resource
 from manager.transport.endpoint import Response
+from policy.kube.deep_json import decode_json, limit_depth
 
 
 def parse_object(request: RequestInfo, response: Response) -> Manifest:
     """The object or list in a successful response. Only a DELETE may be answered with a Status."""
     try:
-        found = orjson.loads(response.body)
-    except orjson.JSONDecodeError:
+        found = decode_json(response.body)
+    except ValueError:
         found = None
     if isinstance(found, dict):
         if found.get("kind") == "Status":
@@ -25,18 +24,18 @@ def parse_object(request: RequestInfo, response: Response) -> Manifest:
 
 
 def with_kind(resource: Resource, manifest: Manifest) -> Manifest:
-    """Set `apiVersion` and `kind`, which the server may omit. This modifies `manifest`, so it must not be shared yet."""
+    """Set `apiVersion` and `kind`, which the server may omit, and limit the depth. This modifies `manifest`."""
     manifest["apiVersion"] = resource.api_version
     manifest["kind"] = resource.kind
-    return manifest
+    return limit_depth(manifest)
 
 
 def parse_event(request: RequestInfo, resource: Resource, line: bytes) -> Event:
     """The event in one line of a watch. Raises the problem of an ERROR event, or Unavailable."""
     try:
-        found = orjson.loads(line)
+        found = decode_json(line)
         kind, item = found["type"], found["object"]
-    except (orjson.JSONDecodeError, KeyError, TypeError) as error:
+    except (ValueError, KeyError, TypeError) as error:
         raise Unavailable(f"watch {resource.plural}: a line is not an event") from error
     if kind == "ERROR":
         raise event_problem(request, item)

@@ -10,8 +10,6 @@
 from collections.abc import Mapping
 from urllib.parse import urlencode
 
-import orjson
-
 from apis.intent import Deletion
 from apis.kind import Parent
 from apis.meta import Key, Manifest
@@ -22,6 +20,7 @@ from manager.kube.addressing import collection_path
 from manager.kube.interfaces import Actor
 from manager.library.cluster import OwnerCluster
 from manager.reconcile.planning.live import read_metadata, resource_of
+from policy.kube.deep_json import decode_json, limit_depth
 from policy.plan.deletion import ORPHANING
 from policy.ssa.references import has_lost_reference, refers_to
 
@@ -52,9 +51,9 @@ async def _had_finalizer(cluster: OwnerCluster, parent: Parent) -> bool:
             listing = await cluster.get_raw(f"{path}?{urlencode(before | {'fieldSelector': f'metadata.name={parent.name}'})}")
         except Blocked, Expired, Gone, Invalid:  # the caller may not list, or the API server no longer has that revision
             break
-        if not (items := orjson.loads(listing).get("items")):
+        if not (items := decode_json(listing).get("items")):
             break
-        parent = Parent(parent.kind, items[0])
+        parent = Parent(parent.kind, limit_depth(items[0]))
     return parent.deleting and ORPHANING in parent.finalizers
 
 

@@ -25,6 +25,7 @@ from manager.render import wire
 from manager.render.dispatch import Dispatcher
 from manager.render.documents import Job
 from manager.render.process import Ended, Overran
+from policy.kube.deep_json import is_depth_error
 
 PROBLEMS: Mapping[str, type[Problem]] = {"Invalid": Invalid, "Blocked": Blocked}
 
@@ -161,7 +162,7 @@ def _frame(request: Manifest) -> bytes | Invalid:
     try:
         return orjson.dumps(request)
     except orjson.JSONEncodeError as error:
-        if "Recursion" in str(error):  # orjson has one class for all errors
+        if is_depth_error(error):
             return Invalid(Reason.RENDER_FAILED, "the inputs are nested deeper than 254 levels: make them flatter")
         return Invalid(Reason.RENDER_FAILED, "the inputs contain a number or a character that JSON cannot represent: remove it")
 

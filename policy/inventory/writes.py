@@ -17,8 +17,6 @@ from dataclasses import field, replace
 from heapq import nsmallest
 from itertools import accumulate
 
-import orjson
-
 from apis.meta import Key, Manifest
 from apis.reasons import Reason
 from apis.record import Record
@@ -27,6 +25,7 @@ from policy.inventory.items import ready_status, status_items
 from policy.inventory.layout import FULL, Layout, ShardBy, choose, fits_inline, shards_for
 from policy.inventory.shards import Shard, encode
 from policy.inventory.values import Records
+from policy.kube.deep_json import encode_json
 from policy.record_index import RecordIndex
 
 MAX_FAILED_ITEMS = 50  # the maximum number of failed items that a status lists beside its shards
@@ -61,7 +60,7 @@ class WritePlan:
 
 def stored_size(value: object) -> int:
     """The bytes of a value in etcd. Go's JSON encoder writes each of `<`, `>` and `&` as six bytes."""
-    raw = orjson.dumps(value)
+    raw = encode_json(value)
     return len(raw) + 5 * sum(map(raw.count, (b"<", b">", b"&")))
 
 

@@ -7,10 +7,9 @@ from collections.abc import Iterable, Sequence
 from functools import reduce
 from typing import Any
 
-import orjson
-
 from apis.meta import ACCOUNT_PREFIX, PARENT_PREFIX, Manifest
 from policy.kube import velero
+from policy.kube.deep_json import decode_json
 from policy.kube.timestamps import parse_time
 from policy.ssa.ownership import MANAGER_PREFIX, Live, entry_of, field_manager, pointer
 from policy.ssa.payload import LABEL_MARKS, is_mark
@@ -182,7 +181,7 @@ def minus(fields: Manifest, manifest: Any, *, created: bool) -> Manifest:
         if part is None:
             rest[key] = inner
         elif key.startswith("k:") and not created:
-            names = orjson.loads(key[2:])
+            names = decode_json(key[2:])
             rest[key] = minus(inner, {name: value for name, value in part.items() if name not in names}, created=False)
         elif key.startswith("f:") and (left := minus(inner, part, created=created)).keys() - {"."}:
             rest[key] = left
@@ -195,7 +194,7 @@ def part_of(value: Any, key: str) -> Any:
         return value.get(key[2:]) if isinstance(value, dict) else None
     if key == "." or not isinstance(value, list):
         return None
-    wanted = orjson.loads(key[2:])
+    wanted = decode_json(key[2:])
     if key.startswith("v:"):
         return wanted if wanted in value else None
     return next(

@@ -3,9 +3,8 @@
 from collections.abc import Iterable, Iterator
 from fnmatch import fnmatchcase
 
-import orjson
-
 from apis.meta import Manifest
+from policy.kube.deep_json import decode_json
 from policy.ssa.fields import step
 
 Field = tuple[str, ...]
@@ -94,5 +93,5 @@ def readable(field: Field) -> str:
 def _readable_key(key: str) -> str:
     if key.startswith("f:"):
         return step(key[2:])
-    names = orjson.loads(key[2:]) if key.startswith("k:") else {}
+    names = decode_json(key[2:]) if key.startswith("k:") else {}
     return "[" + ",".join(f"{name}={value}" for name, value in names.items()) + "]"

@@ -9,9 +9,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-import orjson
-
 from apis.meta import Manifest
+from policy.kube.deep_json import decode_json
 
 _PART = re.compile(r"\[([\"'])(.+?)\1\]|\[([^\]]+)\]|((?:\\.|[^.\[\\])+)")
 _ESCAPED = re.compile(r"\\(.)")
@@ -85,7 +84,7 @@ def _refers_to(key: str, part: str, value: Any) -> bool:
     item = at(value, (part,)) if isinstance(value, list) else None
     if item is None or key[:2] not in ("k:", "v:"):
         return False
-    wanted = orjson.loads(key[2:])
+    wanted = decode_json(key[2:])
     if key.startswith("v:"):
         return bool(item == wanted)
     return isinstance(item, dict) and all(item.get(name) == inner for name, inner in wanted.items())

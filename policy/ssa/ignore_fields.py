@@ -6,9 +6,8 @@ merged list are matched by key, and those of an atomic list by position. A new e
 
 from typing import Any
 
-import orjson
-
 from apis.meta import Manifest
+from policy.kube.deep_json import decode_json
 from policy.ssa.ownership import extract_at
 from policy.ssa.paths import FieldPath
 
@@ -65,7 +64,7 @@ def _element(item: Any, at: int, live: Any, fields: Manifest, *, whole: bool) ->
         return (live[at] if at < len(live) else None), None
     for key, nested in fields.items():
         if key.startswith("k:") and isinstance(item, dict):
-            wanted: Manifest = orjson.loads(key[2:])
+            wanted: Manifest = decode_json(key[2:])
             if all(item.get(name, part) == part for name, part in wanted.items()):
                 return next((one for one in live if _has(one, wanted)), None), nested
     return None, None

@@ -8,9 +8,8 @@ import re
 from functools import lru_cache
 from typing import Any
 
-import orjson
-
 from apis.meta import Manifest
+from policy.kube.deep_json import encode_json
 from policy.ssa.payload import DIGEST_SIZE, digest_of
 
 LARGE = 2_048
@@ -50,7 +49,7 @@ def payload_digest(manifest: Manifest, *others: Any) -> str:
         return digest_of([manifest, *others])
     rest = {name: value for name, value in manifest.items() if name not in _LEADING}
     state = _after_content(manifest["apiVersion"], content).copy()
-    state.update(orjson.dumps([rest, *others], option=orjson.OPT_SORT_KEYS).removeprefix(b"[{"))
+    state.update(encode_json([rest, *others], sort_keys=True).removeprefix(b"[{"))
     return state.hexdigest()
 
 
@@ -70,5 +69,5 @@ def _large_content(manifest: Manifest) -> tuple[tuple[str, _Entries], ...] | Non
 @lru_cache(maxsize=REMEMBERED)
 def _after_content(api_version: str, content: tuple[tuple[str, _Entries], ...]) -> hashlib.blake2b:
     leading = {"apiVersion": api_version} | {name: dict(entries) for name, entries in content}
-    text = orjson.dumps([leading], option=orjson.OPT_SORT_KEYS).removesuffix(b"}]") + b","
+    text = encode_json([leading], sort_keys=True).removesuffix(b"}]") + b","
     return hashlib.blake2b(text, digest_size=DIGEST_SIZE)

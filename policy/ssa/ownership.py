@@ -10,8 +10,6 @@ from dataclasses import field, replace
 from functools import cache
 from typing import Any
 
-import orjson
-
 from apis.instance_keys import STRICT
 from apis.kind import EVERY, find, parents
 from apis.meta import (
@@ -30,6 +28,7 @@ from apis.meta import (
     split_api_version,
 )
 from apis.values import value_class
+from policy.kube.deep_json import decode_json
 from policy.ssa.field_sets import Fields, fields_of, key_of
 from policy.ssa.fields import at
 from policy.ssa.lineage import fingerprint
@@ -343,7 +342,7 @@ def extract_at(value: Any, fields: Manifest) -> Any:
 
 def is_item(item: Any, key: str) -> bool:
     """Whether a `k:` or `v:` key of a field set names this entry of a list."""
-    wanted: Any = orjson.loads(key[2:]) if key[:2] in ("k:", "v:") else None
+    wanted: Any = decode_json(key[2:]) if key[:2] in ("k:", "v:") else None
     if key.startswith("k:"):
         return isinstance(item, dict) and all(item.get(name) == part for name, part in wanted.items())
     return key.startswith("v:") and bool(item == wanted)

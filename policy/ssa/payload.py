@@ -9,8 +9,6 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 from typing import Any
 
-import orjson
-
 from apis import parts
 from apis.intent import NO_GROUP, Creation, Deletion, GroupRef, Policy, WriteOptions
 from apis.meta import (
@@ -38,6 +36,7 @@ from apis.record import SHARED_SOURCES
 from apis.values import value_class
 from policy.kube.cluster_objects import belongs_to_cluster
 from policy.kube.contents import STORAGE_KINDS, is_generated, is_stateless
+from policy.kube.deep_json import encode_json
 from policy.kube.nulls import without_nulls
 from policy.kube.velero import EXCLUDE_LABEL
 from policy.ssa.lineage import NO_LINEAGE, Lineage, as_merged, format_lineage, queries_among
@@ -192,7 +191,7 @@ class Desired:
 
 def digest_of(value: Any) -> str:
     """A short digest of a JSON value, independent of the order of its keys."""
-    return hashlib.blake2b(orjson.dumps(value, option=orjson.OPT_SORT_KEYS), digest_size=DIGEST_SIZE).hexdigest()
+    return hashlib.blake2b(encode_json(value, sort_keys=True), digest_size=DIGEST_SIZE).hexdigest()
 
 
 def is_mark(key: str) -> bool:

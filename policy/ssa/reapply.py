@@ -11,6 +11,7 @@ import orjson
 
 from apis.meta import Manifest, text_at
 from apis.values import value_class
+from policy.kube.deep_json import is_too_deep
 from policy.ssa.entries import Entries, entries_of, part_of, union, with_owned
 from policy.ssa.field_sets import ANNOTATIONS, LABELS, Field, Fields, as_tree, fields_of, has_key, key_of, with_ancestors
 from policy.ssa.payload import LAST_APPLIED, SERVER_SET, is_mark
@@ -112,7 +113,7 @@ def last_applied(live: Manifest) -> Manifest:
         last = orjson.loads(text_at(live, "metadata", "annotations", LAST_APPLIED))
     except orjson.JSONDecodeError:  # managedFields then decide
         return {}
-    return last if isinstance(last, dict) else {}
+    return last if isinstance(last, dict) and not is_too_deep(last) else {}
 
 
 def _as_sent(live: Manifest, manifest: Manifest, tool: Manifest) -> Manifest:

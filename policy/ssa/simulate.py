@@ -7,9 +7,8 @@ longer applies it.
 from collections.abc import Iterator
 from typing import Any
 
-import orjson
-
 from apis.meta import Manifest
+from policy.kube.deep_json import decode_json, encode_json
 from policy.ssa.entries import part_of, union
 from policy.ssa.fields import at, step
 from policy.ssa.ownership import entry_of, field_manager, is_item, paths, pointer
@@ -131,11 +130,11 @@ def _merge_lists(live: list[Any], wanted: list[Any], owned: Manifest) -> list[An
         return wanted
     if keys[0].startswith("v:"):
         return [*live, *(item for item in wanted if item not in live)]
-    names = tuple(orjson.loads(keys[0][2:]))
+    names = tuple(decode_json(keys[0][2:]))
     fresh = list(wanted)
     kept = []
     for item in live:
-        identity = "k:" + orjson.dumps({name: item.get(name) for name in names}).decode()
+        identity = "k:" + encode_json({name: item.get(name) for name in names}).decode()
         new = part_of(fresh, identity)
         nested = next((owned[key] for key in keys if is_item(item, key)), None)
         kept.append(item if new is None else _merge(item, new, nested))

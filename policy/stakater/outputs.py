@@ -9,12 +9,11 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import field
 from typing import Any
 
-import orjson
-
 from apis.meta import Manifest, Ref, split_api_version
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.values import value_class
+from policy.kube.deep_json import encode_json
 from policy.kube.jsonpath import BadPath, TooMuch, VisitBudget, parse
 from policy.ssa.payload import LAST_APPLIED
 
@@ -104,7 +103,7 @@ def join_outputs(several: Iterable[Extracted]) -> Extracted:
     for one in several:
         failures += one.failures
         for name, found in one.values.items():
-            size += len(orjson.dumps({name: found}))
+            size += len(encode_json({name: found}))
             if size > LIMIT:
                 failures.append(f"field {name!r}: all outputs together may have {LIMIT} bytes: select fewer fields")
             else:
@@ -178,7 +177,7 @@ def _value(path: str, root: Any, where: str, budget: VisitBudget) -> str:
 
 def text(value: Any) -> str:
     """A value as the status shows it: a string as it is, and everything else as JSON with sorted keys, as Go writes it."""
-    return value if isinstance(value, str) else orjson.dumps(value, option=orjson.OPT_SORT_KEYS).decode()
+    return value if isinstance(value, str) else encode_json(value, sort_keys=True).decode()
 
 
 def _find(path: str, root: Any, where: str, budget: VisitBudget) -> list[Any]:

@@ -5,11 +5,10 @@ The first reconcile after the upgrade recognises the old status, and stores its 
 
 from collections.abc import Mapping
 
-import orjson
-
 from apis.intent import Family
 from apis.kind import Parent
 from apis.meta import Manifest
+from policy.kube.deep_json import encode_json
 from policy.substitution import EXPRESSION, is_null
 from policy.upgrade.parents import has_condition, is_unedited
 
@@ -75,5 +74,5 @@ def generations(parent: Parent, template: Manifest) -> str:
 
 def former_texts(template: Manifest, values: Mapping[str, str]) -> frozenset[str]:
     """The strings that release 0.1.0 applied for the expressions `${{NAME}}` of a v1 Template that are null now."""
-    found = EXPRESSION.finditer(orjson.dumps(template.get("resources")).decode())
+    found = EXPRESSION.finditer(encode_json(template.get("resources")).decode())
     return frozenset(values.get(one[1].strip(), one[0]) for one in found if is_null(values.get(one[1].strip(), "")))

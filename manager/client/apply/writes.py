@@ -4,8 +4,6 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import field
 
-import orjson
-
 from apis.kind import find
 from apis.meta import Key, Manifest, Ref, text_at
 from apis.problems import Gone, Stale
@@ -24,6 +22,7 @@ from policy.apply.field_managers import (
 )
 from policy.apply.offer import is_offer
 from policy.apply.planned_state import check_as_planned
+from policy.kube.deep_json import encode_json
 from policy.rbac.generated import FINALIZER, is_generated
 from policy.rbac.permissions import BINDINGS
 
@@ -54,7 +53,7 @@ async def send(cluster: Cluster, write: Write, *, version: str = "", uid: str = 
     """Send the server-side apply with these preconditions, and return the object. Raises API errors."""
     key, manifest = write.key, as_applied(write.manifest)
     manifest["metadata"] |= {name: value for name, value in (("resourceVersion", version), ("uid", uid)) if value}
-    body = orjson.dumps(manifest)
+    body = encode_json(manifest)
     applied = await cluster.apply(
         write.resource, key.namespace, key.name, body, manager=FIELD_MANAGER, force=True, dry_run=dry_run, metadata=False
     )

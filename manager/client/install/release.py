@@ -10,8 +10,6 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import replace
 from urllib.parse import quote, urlencode
 
-import orjson
-
 from apis.kind import EVERY, Kind, Parent, parents
 from apis.meta import (
     ACCOUNT_PREFIX,
@@ -33,6 +31,7 @@ from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.kube.permissions import is_allowed
 from manager.kube.resources import CRDS, NAMESPACES
+from policy.kube.deep_json import encode_json
 from policy.removal.abandoned import locking_parents, tenant_account
 from policy.removal.containers import NAMESPACE, containers_of, creators, is_searched
 from policy.ssa.entries import PATCHER
@@ -260,7 +259,7 @@ async def _patch(
             resource.path(ref.namespace, quote(ref.name, safe=":")),
             query=urlencode({"fieldManager": PATCHER}),
             headers=f"Content-Type: application/json-patch+json\r\nAccept: application/json\r\n{administrator.headers(parent)}",
-            body=orjson.dumps(operations),
+            body=encode_json(operations),
         )
     except Forbidden as found:
         if found.reason != Reason.FORBIDDEN:

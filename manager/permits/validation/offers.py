@@ -11,6 +11,7 @@ from apis.copyhold.resourcepermit import TemplateKind
 from apis.meta import Manifest
 from manager.dryrun.template_outline import outlined
 from manager.permits.validation.permit import check_offered
+from policy.kube.deep_json import is_too_deep
 from policy.permits.errors import Refused
 from policy.permits.templates.template_roles import UNKNOWN_ROLE, bound_roles
 
@@ -32,6 +33,8 @@ def offers(templates: Iterable[Manifest], namespace: str) -> list[Manifest]:
         except Refused:
             continue  # it cannot be requested here
         spec = {field: template["spec"][field] for field in _PUBLIC if field in template["spec"]}
+        if is_too_deep(template):
+            continue  # it cannot be rendered
         source = orjson.dumps([template["spec"]["resources"], spec.get("paramSchema") or {}])
         budget -= _text_length(template)
         roles = list(_roles(source)) if len(source) <= LARGEST and budget >= 0 else [UNKNOWN_ROLE]

@@ -6,8 +6,6 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
 
-import orjson
-
 from apis.problems import Blocked, Conflict, Stale, Unavailable
 from apis.reasons import Reason
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome, failure_outcome
@@ -19,6 +17,7 @@ from manager.reconcile.applying.ssa import (
 )
 from manager.reconcile.applying.transfer import inherit
 from manager.reconcile.applying.writing import write
+from policy.kube.deep_json import encode_json
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.ownership.transfers import with_exclusive_fields
 from policy.plan.records import applied_record, joined_record, settle
@@ -78,7 +77,7 @@ async def _join(options: ExecuteOptions, owner: Owner, decision: Decision, probl
     ref = desired.ref
     actor = actor_for(owner)
     applied = await options.cluster.apply(
-        resource_for(decision), ref.namespace, ref.name, orjson.dumps(body), manager=field_manager(owner.manager), actor=actor
+        resource_for(decision), ref.namespace, ref.name, encode_json(body), manager=field_manager(owner.manager), actor=actor
     )
     after = observe(applied.object)
     return Outcome(decision, joined_record(decision, owner, problem, after), problem, live=after, wrote=True)
@@ -112,7 +111,7 @@ async def _update_metadata(options: ExecuteOptions, owner: Owner, decision: Deci
     manager = field_manager(owner.manager)
     actor = actor_for(owner, decision)
     applied = await options.cluster.apply(
-        resource_for(decision), key.namespace, key.name, orjson.dumps(body), manager=manager, force=True, actor=actor
+        resource_for(decision), key.namespace, key.name, encode_json(body), manager=manager, force=True, actor=actor
     )
     after = summarize(applied.object)
     record = settle(replace(decision, item=replace(decision.item, live=after)), owner)

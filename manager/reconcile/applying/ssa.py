@@ -4,13 +4,12 @@ from collections.abc import Awaitable, Container, Iterable
 from dataclasses import replace
 from functools import lru_cache
 
-import orjson
-
 from apis.intent import Identity
 from apis.meta import Manifest, Ref
 from apis.problems import Conflict, Forbidden, Rejected, Stale
 from manager.kube.interfaces import Actor, Applied, Cluster, Resource
 from manager.reconcile.planning.live import read_metadata, resource_of
+from policy.kube.deep_json import encode_json
 from policy.plan.decide import Decision, Owner
 from policy.plan.exception_hooks import exception_hooks_of
 from policy.plan.ownership.precedence import is_restricted, unforceable_conflicts
@@ -96,7 +95,7 @@ async def _track_fields(cluster: Cluster, owner: Owner, decision: Decision, live
         resource,
         key.namespace,
         key.name,
-        orjson.dumps(body),
+        encode_json(body),
         manager=field_manager(owner.manager),
         actor=actor_for(owner),
         proof=proof_for(owner),
@@ -278,7 +277,7 @@ def _apply(
         resource_for(decision),
         desired.ref.namespace,
         desired.ref.name,
-        orjson.dumps(body),
+        encode_json(body),
         manager=field_manager(owner.manager),
         force=force or decision.forces_all,
         actor=actor_for(owner, decision),

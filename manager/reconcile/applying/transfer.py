@@ -2,8 +2,6 @@
 
 from dataclasses import replace
 
-import orjson
-
 from apis.meta import Manifest
 from apis.problems import Blocked, Invalid, Rejected
 from apis.values import value_class
@@ -19,6 +17,7 @@ from manager.reconcile.applying.ssa import (
     send_apply,
     try_read,
 )
+from policy.kube.deep_json import encode_json
 from policy.plan.decide import Decision, Owner
 from policy.plan.ownership.transfers import after_transfer, may_inherit, needs_unowned
 from policy.plan.writing.rejections import lacks_required
@@ -141,7 +140,7 @@ class PlannedTransfer:
 async def _unowned(cluster: Cluster, owner: Owner, decision: Decision, found: Manifest) -> Fields:
     """The fields without an owner. Only the server knows the keys of lists, so it lists all fields in a dry run."""
     key = decision.key
-    body = orjson.dumps(normalise(found))
+    body = encode_json(normalise(found))
     resource = resource_for(decision)
     try:
         applied = await cluster.apply(

@@ -3,11 +3,10 @@
 from collections.abc import Iterator
 from typing import Any
 
-import orjson
-
 from apis.meta import GROUP, Key, Manifest, Ref
 from apis.reasons import Reason
 from policy.kube.conditions import cut
+from policy.kube.deep_json import encode_json
 from policy.permits.exceptions.end import cannot_return
 from policy.permits.exceptions.recognition import overridable, overrides_of, previewed_key
 from policy.permits.exceptions.record import Earlier, ExceptionRecord, can_record, identity_of
@@ -69,7 +68,7 @@ def read_permission(key: Key, plural: str) -> Manifest:
 
 
 def _shown(value: Any) -> str:
-    return cut(value if value and isinstance(value, str) else orjson.dumps(value).decode(), LONGEST_VALUE)
+    return cut(value if value and isinstance(value, str) else encode_json(value).decode(), LONGEST_VALUE)
 
 
 def lost_values(row: Manifest) -> list[str]:

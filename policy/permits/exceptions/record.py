@@ -16,9 +16,12 @@ import orjson
 
 from apis.copyhold.globaltenantresource import KIND as GLOBAL
 from apis.meta import MANAGED, OVERRIDDEN_PREFIX, Key, Manifest, Ref
+from apis.problems import Invalid
+from apis.reasons import Reason
 from apis.values import value_class
 from policy.kube import velero
 from policy.kube.contents import is_access
+from policy.kube.deep_json import is_too_deep
 from policy.ssa.entries import PATCHER, UNKNOWN, below, entries_of
 from policy.ssa.field_sets import LABELS, Field, Fields, containers_of, fields_of, with_ancestors, within
 from policy.ssa.field_values import MISSING, stored_at, value_at, without_fields
@@ -101,7 +104,7 @@ def _by_field(pairs: Iterable[Any]) -> dict[Field, str]:
 
 
 def annotation(record: ExceptionRecord, key: Key, manager: str) -> tuple[str, str]:
-    """The key and the value of the annotation."""
+    """The key and the value of the annotation. Raises Invalid."""
     rows: Rows = {
         _VERSION: record.version,
         _DIGESTS: sorted(record.digests.items()) if can_record(key) else [],
@@ -109,7 +112,10 @@ def annotation(record: ExceptionRecord, key: Key, manager: str) -> tuple[str, st
     }
     for field, (value, owners) in record.earlier.items():
         rows |= {(NO_VALUE, field): None} if value is MISSING else {(owner, field): value for owner in owners or [_NO_OWNER]}
-    text = orjson.dumps([(*row, rows[row]) for row in sorted(rows)], option=orjson.OPT_SORT_KEYS).decode()
+    stored = [(*row, rows[row]) for row in sorted(rows)]
+    if is_too_deep(stored):
+        raise Invalid(Reason.INVALID, f"{key}: a value is nested too deeply for a permit to restore it: make it flatter")
+    text = orjson.dumps(stored, option=orjson.OPT_SORT_KEYS).decode()
     return OVERRIDDEN_PREFIX + manager.removeprefix(PERMIT_MANAGER), text
 
 
