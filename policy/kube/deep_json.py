@@ -39,7 +39,7 @@ def decode_json(data: bytes | str) -> Any:
         return orjson.loads(data)
     except orjson.JSONDecodeError:
         try:
-            return json.loads(data)
+            return json.loads(data, parse_int=orjson.loads)  # as there, a number beyond 64 bits is a float
         except RecursionError:
             raise ValueError("the JSON text is nested too deeply") from None
 

@@ -84,3 +84,8 @@ def test_a_permit_does_not_replace_a_value_that_it_could_not_restore() -> None:
 def test_other_text_is_a_value_error(text: bytes) -> None:
     with pytest.raises(ValueError):
         decode_json(text)
+
+
+@pytest.mark.parametrize("number", [1, 2**64 - 1, 2**64, -(2**63), -(2**63) - 1, 10**20])
+def test_a_deep_object_does_not_change_the_numbers_of_the_others_in_a_list(number: int) -> None:
+    assert repr(decode_json(f"[{number},{maps(1030)}]")[0]) == repr(decode_json(str(number)))
