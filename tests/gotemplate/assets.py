@@ -1,9 +1,7 @@
 """Finds the program sprigtext, or builds it once with the Go toolchain."""
 
-import os
 import sys
 from pathlib import Path
-from unittest.mock import patch
 
 from tests.support.programs import Programs, Unavailable
 
@@ -13,10 +11,18 @@ SPRIG = "github.com/Masterminds/sprig/v3"
 
 def find() -> Path:
     """Return the program, and build it if necessary. Raises `Unavailable`."""
-    programs = Programs("Go template", MODULE, SPRIG, ("sprigtext",), minutes="less than 1", sources=("sprigtext/main.go",))
     # Copyhold's JSON functions follow encoding/json without the jsonv2 experiment, which writes other bytes for some values.
-    with patch.dict(os.environ, GOEXPERIMENT="nojsonv2"):
-        return programs.find() / "sprigtext"
+    environment = {"GOEXPERIMENT": "nojsonv2"}
+    programs = Programs(
+        "Go template",
+        MODULE,
+        SPRIG,
+        ("sprigtext",),
+        minutes="less than 1",
+        sources=("sprigtext/main.go",),
+        environment=environment,
+    )
+    return programs.find() / "sprigtext"
 
 
 if __name__ == "__main__":

@@ -29,7 +29,7 @@ class Programs:
 
     `package` is the module whose version `go.mod` pins. `stamps` are variables that the linker sets. `built_as` maps Go's name of
     a program to its final name. `sources` are this project's files in the module, whose digest is part of the version. `remedy`
-    ends the message that explains how to work without Go.
+    ends the message that explains how to work without Go. `environment` has further variables for the build.
     """
 
     title: str
@@ -41,6 +41,7 @@ class Programs:
     built_as: Mapping[str, str] = field(default_factory=dict)
     sources: tuple[str, ...] = ()
     remedy: str = ""
+    environment: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def version(self) -> str:
@@ -87,7 +88,7 @@ class Programs:
 
     def _install(self, go: str, into: Path) -> None:
         flags = " ".join(["-s -w", *(f"-X {variable}={value}" for variable, value in self.stamps.items())])
-        environment = os.environ | {"GOBIN": str(into), "CGO_ENABLED": "0"}
+        environment = {**os.environ, **self.environment, "GOBIN": str(into), "CGO_ENABLED": "0"}
         started = monotonic()
         with tempfile.TemporaryFile("w+") as log:
             command = tethered(go, "install", "-trimpath", f"-ldflags={flags}", "tool")
