@@ -11,6 +11,7 @@ import click
 from manager.cli.common import Progress, confirm_data_option, failing_plainly, in_loop, leave_data_option, plain, say
 from manager.cli.help_sections import Sectioned
 from manager.cli.plan_sources import PlanSources, looking, source_options
+from policy.kube.deep_json import expanded
 
 if TYPE_CHECKING:
     from apis.meta import Manifest
@@ -73,7 +74,7 @@ def explain(place: str, output: str, word: str, field: str, **given: Any) -> int
 
     found = in_loop(work())
     if output == "json":
-        click.echo(json.dumps(document(found), indent=2, ensure_ascii=False))
+        click.echo(json.dumps(document(found), indent=2, ensure_ascii=False, default=expanded))
         return 0
     if output == "yaml":
         click.echo(compact_yaml(document(found), width=120), nl=False)
@@ -102,7 +103,8 @@ def lines(found: Explanation) -> Iterator[str]:
 
     yield str(found.key) if found.there else f"{found.key} (does not exist)"
     if found.field and found.there:
-        yield _row("field", f"{found.field}: {json.dumps(found.value) if found.value is not None else '(none)'}")
+        value = "(none)" if found.value is None else json.dumps(found.value, default=expanded)
+        yield _row("field", f"{found.field}: {value}")
     if found.field and found.value is not None and found.tracked and not found.owned:
         yield _row("owned by", "no field manager: the API server set it")
     for owned in found.owned:

@@ -24,6 +24,7 @@ from manager.cli.common import (
     say,
 )
 from manager.cli.plan_sources import PlanSources, files_namespace_option, looking, source_options, validate_option
+from policy.kube.deep_json import expanded
 
 if TYPE_CHECKING:
     from manager.client.inspect.plan_report import Claims, Omission, PlanReport
@@ -121,7 +122,7 @@ def _print(document: dict[str, Any], output: str) -> None:
     from manager.common.yaml_writer import compact_yaml
 
     if output == "json":
-        click.echo(json.dumps(document, indent=2, ensure_ascii=False))
+        click.echo(json.dumps(document, indent=2, ensure_ascii=False, default=expanded))
     else:
         click.echo(compact_yaml(document, width=120), nl=False)
 

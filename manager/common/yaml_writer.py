@@ -9,6 +9,7 @@ from typing import Any
 
 import yaml
 
+from policy.kube.deep_json import DeepValue
 from policy.kube.yaml_scalars import looks_like_number, scalar
 
 _UNFOLDED = 1 << 30
@@ -43,6 +44,7 @@ def _dumper(base: type[Any], style: Callable[[str], str | None]) -> type[Any]:
     made: type[Any] = type("Dumper", (base,), {"ignore_aliases": lambda _self, _data: True})
     made.add_representer(str, string)
     made.add_multi_representer(str, string)
+    made.add_representer(DeepValue, lambda dumper, deep: string(dumper, deep.text))  # too deep for PyYAML
     return made
 
 

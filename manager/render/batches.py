@@ -29,6 +29,8 @@ from policy.kube.deep_json import is_depth_error
 
 PROBLEMS: Mapping[str, type[Problem]] = {"Invalid": Invalid, "Blocked": Blocked}
 
+TOO_DEEP = "the inputs are nested deeper than 254 levels: make them flatter"
+
 TRIED = 2  # after this many jobs of a group exceed the time limit, its remaining jobs are skipped
 TRIED_ITEMS = 8  # the same for the items of `forEach`; TRIED then applies to each namespace
 
@@ -163,7 +165,7 @@ def _frame(request: Manifest) -> bytes | Invalid:
         return orjson.dumps(request)
     except orjson.JSONEncodeError as error:
         if is_depth_error(error):
-            return Invalid(Reason.RENDER_FAILED, "the inputs are nested deeper than 254 levels: make them flatter")
+            return Invalid(Reason.RENDER_FAILED, TOO_DEEP)
         return Invalid(Reason.RENDER_FAILED, "the inputs contain a number or a character that JSON cannot represent: remove it")
 
 

@@ -19,7 +19,7 @@ from apis.reasons import Reason
 from manager.common.progress import rendering
 from manager.common.turns import FairSlots
 from manager.render import wire
-from manager.render.batches import TRIED, Batches, as_problem, restart_cause, worker_failure
+from manager.render.batches import TOO_DEEP, TRIED, Batches, as_problem, restart_cause, worker_failure
 from manager.render.copies import Copier, blank_copy
 from manager.render.dispatch import Dispatcher
 from manager.render.documents import ChartJob, ChartTexts, Document, Documents, GoJob, Job, Origin, SubstitutionJob
@@ -38,7 +38,7 @@ from manager.render.requests import (
     with_texts,
 )
 from policy.plan.sources.queries import query_problems
-from policy.plan.writing.apply_condition import TOO_MUCH
+from policy.plan.writing.apply_condition import FAILED, TOO_MUCH
 from policy.substitution import Values
 
 RESTARTS = 5  # the maximum attempts of a long render whose worker is stopped by other jobs
@@ -333,5 +333,5 @@ def _rendered(answer: Manifest | Problem) -> RenderedText | Problem:
 def _verdict(answer: bool | Problem) -> bool | Problem:
     """Report a condition that exceeded a limit as ConditionFailed, not as RenderFailed."""
     if isinstance(answer, Problem) and answer.reason == Reason.RENDER_FAILED:
-        return Invalid(Reason.CONDITION_FAILED, TOO_MUCH)
+        return Invalid(Reason.CONDITION_FAILED, f"{FAILED}: {answer}" if str(answer) == TOO_DEEP else TOO_MUCH)
     return answer

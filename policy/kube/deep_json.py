@@ -10,8 +10,6 @@ from typing import Any
 
 import orjson
 
-from apis.meta import Manifest
-
 KEPT_LEVELS = 240
 
 
@@ -53,7 +51,7 @@ def is_too_deep(value: Any) -> bool:
     return False
 
 
-def limit_depth(manifest: Manifest) -> Manifest:
+def limit_depth(manifest: dict[str, Any]) -> dict[str, Any]:
     """If the object is too deep, replace its deepest parts with `DeepValue`. This modifies and returns `manifest`.
 
     Its managedFields end at that level instead, because a set of fields consists of maps only.
@@ -72,7 +70,14 @@ def encode_json(value: Any, *, sort_keys: bool = False) -> bytes:
         if not is_depth_error(error):
             raise
     # orjson.Fragment is no alternative: in orjson 3.13, it overflows the output buffer at this depth.
-    return json.dumps(value, default=lambda deep: json.loads(deep.text), separators=(",", ":"), sort_keys=sort_keys).encode()
+    return json.dumps(value, default=expanded, separators=(",", ":"), sort_keys=sort_keys).encode()
+
+
+def expanded(value: object) -> Any:
+    """The `default` of `json.dumps`, for a value that may contain parts of a live object."""
+    if not isinstance(value, DeepValue):
+        raise TypeError(f"{type(value).__name__} is not a JSON value")
+    return json.loads(value.text)
 
 
 def is_depth_error(error: orjson.JSONEncodeError) -> bool:

@@ -18,6 +18,7 @@ from manager.cli.common import NAMESPACE, cluster_options, connect, failing_plai
 from manager.cli.outage import server_time, warn_of_outage
 from manager.client.permits.session import HOME, PROGRAM, Session
 from manager.common.frontends import report_retry
+from policy.kube.deep_json import expanded
 from policy.kube.timestamps import format_time, parse_time
 
 if TYPE_CHECKING:
@@ -160,7 +161,7 @@ def warn_once(text: str) -> None:
 
 def as_json(document: Manifest, indent: int | None = None) -> str:
     """Format JSON with all non-printable characters escaped, so that they cannot control a terminal or break a line."""
-    text = json.dumps(document, indent=indent, ensure_ascii=False)
+    text = json.dumps(document, indent=indent, ensure_ascii=False, default=expanded)
     return re.sub(r"[^\n -~]", lambda found: found[0] if found[0].isprintable() else json.dumps(found[0])[1:-1], text)
 
 

@@ -11,6 +11,7 @@ from manager.cli.plan_output.subjects import granted, revoked
 from manager.client.inspect.plan_report import Claims, PlannedTarget
 from manager.common.frontends import plain
 from manager.dryrun.preview import FieldChange, Preview
+from policy.kube.deep_json import expanded
 from policy.plan.decide import Verb
 
 STYLES = {
@@ -140,5 +141,5 @@ def _values(change: FieldChange) -> str:
 def _value(value: Any) -> str:
     if value is None:
         return "(none)"
-    text = json.dumps(value)
+    text = json.dumps(value, default=expanded)
     return text if len(text) <= VALUE else f"{text[: VALUE - 4]} ..."

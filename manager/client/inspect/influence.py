@@ -25,6 +25,7 @@ from manager.reconcile.rendering.sources import Inputs
 from manager.stakater.library import library
 from manager.stakater.rendering import TemplateSource
 from policy.account import account
+from policy.kube.deep_json import expanded
 from policy.kube.goscalars import is_bool, is_float
 from policy.plan.mentions import unit_for
 from policy.ssa.fields import Path, at
@@ -157,7 +158,7 @@ def _origin(parent: Parent, name: str, template: Manifest) -> str:
 
 def with_parameter(template: Manifest, family: Family, name: str, value: Any) -> Manifest:
     """A copy of the Template in which the parameter has this value and no constraints."""
-    given = {"value": json.dumps(value) if isinstance(value, list | dict) else value}
+    given = {"value": json.dumps(value, default=expanded) if isinstance(value, list | dict) else value}
     if isinstance(value, list | dict):
         given["type"] = "array" if isinstance(value, list) else "object"
     place = template.get("spec") or {} if family is Family.V2 else template

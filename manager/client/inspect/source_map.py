@@ -11,6 +11,7 @@ from manager.reconcile.rendering.desired import Rendering
 from manager.reconcile.rendering.rendered import RenderedInstance
 from manager.render.documents import Document, Origin
 from manager.render.lines import line_of
+from policy.kube.deep_json import expanded
 from policy.ssa.fields import Path, at, step, steps
 from policy.ssa.masking import is_secret
 from policy.ssa.payload import Desired
@@ -79,4 +80,4 @@ def _format_path(path: Path) -> str:
 
 
 def _text(value: Any) -> str:
-    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False, default=expanded)

@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 
 from manager.common.yaml_writer import compact_yaml, template_yaml, to_yaml
 from manager.render.text import document
+from policy.kube.deep_json import decode_json, limit_depth
 
 WORDS = [
     *(
@@ -83,3 +84,10 @@ def test_a_number_that_is_too_large_for_kubectl_is_quoted_for_yaml_1_2(text: str
 def test_shared_values_and_enums_are_written_out() -> None:
     shared = [StrEnum("Word", ["y"]).y]
     assert to_yaml({"a": shared, "b": shared}) == 'a:\n- "y"\nb:\n- "y"\n'
+
+
+@pytest.mark.parametrize("write", [to_yaml, compact_yaml])
+@pytest.mark.parametrize("levels", [253, 1030])
+def test_a_deep_live_object_is_written_with_all_its_keys(write: Callable[[Any], str], levels: int) -> None:
+    manifest = limit_depth(decode_json('{"key":' * levels + "1" + "}" * levels))
+    assert write(manifest).count("key") == levels

@@ -20,6 +20,7 @@ from apis.reasons import Reason
 from apis.selector import Requirement, Selector
 from manager.render.documents import Copy, Document, Job
 from manager.render.pool import Renderer
+from policy.kube.deep_json import decode_json, limit_depth
 from tests.support.manager.render_pool import LIMITS, NOW, config, data
 from tests.support.process import runs
 
@@ -292,6 +293,13 @@ async def test_conditions_are_evaluated_independently(renderer: Renderer) -> Non
     assert answers[:3] == [True, True, False]
     assert isinstance(answers[3], Blocked)
     assert (answers[3].reason, isinstance(answers[4], Invalid)) == (Reason.CONDITION_FAILED, True)
+
+
+@pytest.mark.e2e
+async def test_condition_on_a_deep_object_names_the_depth_and_the_others_succeed(renderer: Renderer) -> None:
+    deep = limit_depth(decode_json('{"a":' * 1030 + "1" + "}" * 1030))
+    failed, other = await renderer.conditions([("object != null", deep), ("object != null", {})], NOW)
+    assert (failed.reason, "nested deeper" in str(failed), other) == (Reason.CONDITION_FAILED, True, True)
 
 
 @pytest.mark.e2e

@@ -10,6 +10,7 @@ from click.testing import CliRunner
 from manager.cli.commands import main
 from tests.scenario.cases import widgets
 from tests.support.api import Manifest, ref
+from tests.support.controller_rbac import NAMESPACE
 from tests.support.permits import Permits, PermitWebhook, serve_webhook
 from tests.support.servers import REAL
 from tests.support.stage import Stage, config_map, group
@@ -74,7 +75,7 @@ def test_only_the_deep_parent_fails(stage: Stage, tmp_path: Path) -> None:
         stage.gone(parent)
 
 
-def test_a_permit_ends_and_keeps_the_deep_values_of_others(permits: Permits) -> None:
+def test_a_permit_ends_and_keeps_the_deep_values_of_others(permits: Permits, tmp_path: Path) -> None:
     stage = permits.stage
     widgets.install(stage, widgets.definition(stage, widgets.version() | {"schema": {"openAPIV3Schema": FREE}}))
     created, adopted = (config_map(name, {"v": "permit"}, stage.home) for name in ("created", "adopted"))
@@ -97,3 +98,8 @@ def test_a_permit_ends_and_keeps_the_deep_values_of_others(permits: Permits) -> 
     stage.gone(created)
     assert stage.read(adopted)["data"] == {"v": "before"}
     assert stage.read(widget)["spec"] == {"v": "before", "added": nested(), "taken": nested()}
+    reads_widgets = {"apiGroups": [widget["apiVersion"].partition("/")[0]], "resources": ["*"], "verbs": ["get"]}
+    stage.grant_user(f"system:serviceaccount:{NAMESPACE}:copyhold", [reads_widgets])  # the user of `stage.access`
+    words = ["explain", f"{widget['kind']}/free", ".spec.added", "-n", stage.home, "-o", "json"]
+    explained = CliRunner().invoke(main, [*words, "--kubeconfig", str(stage.access.kubeconfig(tmp_path / "admin"))])
+    assert explained.output.count('"a"') == LEVELS
