@@ -1,5 +1,6 @@
 """Finds out whether the controller may watch the source of `copyhold copy`."""
 
+from apis.copyhold.globaltenantresource import KIND
 from apis.meta import Ref
 from apis.problems import Forbidden, Gone
 from manager.client.apply.session import Session
@@ -7,6 +8,8 @@ from manager.kube.permissions import is_allowed_for
 from manager.kube.published_settings import controller_account, read_binding
 from policy.plan.messages.denials import see_rbac
 from policy.rbac.watch_roles import SECRETS, WATCHING
+
+_WATCH_PARENTS = {"group": KIND.group, "resource": KIND.plural, "verb": "watch"}
 
 
 async def polling_note(session: Session, source: Ref, parent: str, *, has_roles: bool) -> str:
@@ -20,6 +23,8 @@ async def polling_note(session: Session, source: Ref, parent: str, *, has_roles:
     try:
         controller = controller_account(await read_binding(session.cluster))
         is_watched = all([await is_allowed_for(session.cluster, controller, attributes | {"verb": verb}) for verb in WATCHING])
+        if not is_watched and not await is_allowed_for(session.cluster, controller, _WATCH_PARENTS):
+            return ""  # the controller runs as another user, as in `copyhold up`
     except Forbidden, Gone:  # the published settings are the next best evidence
         is_strict = is_secret and session.planner.settings.source_watcher is not None
         is_watched = not is_strict or (has_roles and bool(source.name))

@@ -139,6 +139,17 @@ def _stop(process: subprocess.Popen[bytes]) -> None:
 
 
 @pytest.mark.e2e
+def test_copy_does_not_say_that_a_watched_source_is_polled(start: Callable[..., Up]) -> None:
+    """This controller runs as the administrator, so the permissions of the installation's ServiceAccount do not apply."""
+    up = start("--load", QUOTA)
+    up.says("export KUBECONFIG=")
+    with up.api() as api:
+        api.create(ref("v1", "Secret", "registry", "default")).expect(201)
+    words = ["copy", "secret/registry", "-n", "default", "--to", "solar-dev", "--yes", "--kubeconfig", str(up.kubeconfig)]
+    assert "The copies follow Secret default/registry. To delete" in CliRunner().invoke(main, words).output
+
+
+@pytest.mark.e2e
 @pytest.mark.parametrize("number", [signal.SIGINT, pytest.param(signal.SIGTERM, marks=pytest.mark.soak)])
 def test_folder_is_loaded_and_reconciled_until_a_signal_ends_the_process(start: Callable[..., Up], number: int) -> None:
     up = start("--load", QUOTA)
