@@ -68,7 +68,7 @@ def _keep_for_transfer(
     change = change._replace(next_parents=tuple(claim.parent for claim in awaited if claim.permitted))
     message = _handover_message(longest, seconds)
     if seconds < inf and removal.verb == Verb.REMOVE and has_data(record) and not evidence.blocks_namespace:
-        message += "; after that time, it is deleted with its data"
+        message += "; after that time, it may be deleted with its data"
     elif seconds == inf and has_data(record) and removal.created:
         message += ", which can delete its data"
     return with_change(removal, change).postponed(Reason.HANDOVER_PENDING, message)
