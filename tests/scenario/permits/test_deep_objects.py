@@ -1,7 +1,9 @@
 """A user's deeply nested object stops no other parent, and prolongs no permit. The embedded cluster refuses such objects."""
 
 import json
+import re
 from collections.abc import Iterator
+from html import unescape
 from pathlib import Path
 
 import pytest
@@ -10,6 +12,7 @@ from click.testing import CliRunner
 from manager.cli.commands import main
 from tests.scenario.cases import widgets
 from tests.support.api import Manifest, ref
+from tests.support.console import path_of, running, signed_in
 from tests.support.controller_rbac import NAMESPACE
 from tests.support.permits import Permits, PermitWebhook, serve_webhook
 from tests.support.servers import REAL
@@ -103,3 +106,30 @@ def test_a_permit_ends_and_keeps_the_deep_values_of_others(permits: Permits, tmp
     words = ["explain", f"{widget['kind']}/free", ".spec.added", "-n", stage.home, "-o", "json"]
     explained = CliRunner().invoke(main, [*words, "--kubeconfig", str(stage.access.kubeconfig(tmp_path / "admin"))])
     assert explained.output.count('"a"') == LEVELS
+
+
+def test_the_console_and_the_permit_commands_show_deep_objects(permits: Permits, tmp_path: Path) -> None:
+    stage = permits.stage
+    widgets.install(stage, widgets.definition(stage, widgets.version() | {"schema": {"openAPIV3Schema": FREE}}))
+    widget = widgets.widget(stage, "free", {"v": "parent"}, stage.home)
+    stage.manager(permits=True)
+    parent = stage.global_resource("deep", group(widget, policy={"protect": False}), scope="None")
+    stage.ready(parent)
+    template = permits.template("deep")
+    permit = permits.asked(template)
+    add_deep_entry(stage, permit)
+    stage.api.merge_patch(widget, {"spec": {"added": nested()}}).expect(200)
+    stage.api.merge_patch(parent, {"spec": {"resources": [group(widget | {"spec": nested()})]}}).expect(200)
+    stage.ready(parent, "False")
+
+    stage.grant_user(f"system:serviceaccount:{NAMESPACE}:copyhold", [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}])
+    kubeconfig = stage.access.kubeconfig(tmp_path / "admin", namespace=stage.home)
+    name, place = permit["metadata"]["name"], f"globaltenantresources.copyhold.dev/{parent['metadata']['name']}"
+    for words in (["list", "-o", "json"], ["show", name]):
+        shown = CliRunner().invoke(main, ["permit", *words, "--kubeconfig", str(kubeconfig)])
+        assert (shown.exit_code, name in shown.output) == (0, True), shown.output[:500]
+    with running(kubeconfig) as console, signed_in(console.address) as browser:
+        targets = re.findall(r'/(targets/[^"]+)"', browser.get(f"resources/{place}").text)
+        assert targets
+        pages = ["overview", "permits", path_of(permit), f"namespaces/{stage.home}", *map(unescape, targets)]
+        assert {page: browser.get(page).status_code for page in pages} == dict.fromkeys(pages, 200)
