@@ -32,6 +32,8 @@ def _programs() -> Programs:
         stamps={f"k8s.io/component-base/version.{name}": value for name, value in stamps.items()},
         built_as={"server": "etcd"},
         remedy=f", or set KUBEBUILDER_ASSETS to a folder with {', '.join(PROGRAMS)}",
+        # The releases of Kubernetes 1.37 are built with Go 1.26. Go 1.27 has another JSON parser by default.
+        environment={"GOEXPERIMENT": "nojsonv2"},
     )
 
 
