@@ -36,7 +36,8 @@ async def find(connection: Session, name: str, *, cluster_wide: bool) -> tuple[s
             except Blocked as problem:
                 if is_global != cluster_wide:
                     why = f"template {connection.namespace}/{name} does not exist, and global templates cannot be listed"
-                    raise Gone(f"{why} ({problem}): correct the name or the namespace, or add --global") from None
+                    remedy = "if the template is global, add --global; otherwise, correct the name or the namespace"
+                    raise Gone(f"{why} ({problem}): {remedy}") from None
                 say(f"copyhold: {forbidden}; the parameters are sent as they are")
                 return kind, None
             why = "" if found else await _why_not_offered(connection, kind, name)

@@ -162,6 +162,16 @@ def test_user_who_cannot_read_the_template_can_still_request(opened: Open) -> No
     assert bureau.objects[-1]["spec"]["params"] == {"user": "alice", "days": 2}
 
 
+def test_template_that_may_be_global_can_be_requested_as_advised(opened: Open) -> None:
+    """The webhook lists no templates here, as while the controller is down."""
+    bureau = opened(refused={"GlobalResourcePermitTemplate": Forbidden("not yours")})
+    result = call("request", "pod-reader")
+    assert result.exit_code == 3
+    assert "if the template is global, add --global; otherwise, correct the name or the namespace" in result.stderr
+    assert call("request", "pod-reader", "--global").exit_code == 0
+    assert bureau.objects[-1]["spec"]["template"] == {"kind": "GlobalResourcePermitTemplate", "name": "pod-reader"}
+
+
 @pytest.mark.parametrize(("text", "named"), [('User "a" cannot create resource "resourcepermits"', True), ("too long", False)])
 def test_only_a_missing_permission_names_the_requester_role(opened: Open, monkeypatch, text, named) -> None:
     bureau = opened(refused={"ResourcePermitTemplate": Forbidden("not yours")})
