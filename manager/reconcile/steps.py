@@ -113,7 +113,7 @@ class Steps:
         self.requested = selected.units
         if extent is Extent.ALL_IN_BATCHES:
             await self.waves.store(self.save)
-            if selected.divided:
+            if selected.batched_units:
                 self.state.begin_batches()
         return selected
 

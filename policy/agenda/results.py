@@ -23,10 +23,10 @@ class Batch:
 
 @value_class
 class Selected:
-    """The units to reconcile. Without `divided`, they are one batch."""
+    """The units to reconcile."""
 
     units: Units
-    divided: frozenset[str] = frozenset()
+    batched_units: frozenset[str] = frozenset()  # all selected units by name if they need several batches; otherwise empty
     new: frozenset[str] = frozenset()  # those without a record
     drifted: frozenset[str] = frozenset()
     batch_size: int = 1

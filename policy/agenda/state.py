@@ -74,7 +74,7 @@ class Agenda:
 
     extent: Extent
     phase: Phase = Phase.SELECTING
-    divided: frozenset[str] = frozenset()  # the selected units, if they are more than one batch
+    batched_units: frozenset[str] = frozenset()  # the selected units, if they are more than one batch
     batch_size: int = 1
     backlog: Backlog = field(default_factory=Backlog)
     ready: Batch | Planned | None = None  # the batch that is planned or written next
@@ -123,12 +123,14 @@ def after(agenda: Agenda, result: StepResult) -> Agenda:
 
 
 def _after_selection(agenda: Agenda, selected: Selected) -> Agenda:
-    if not selected.divided:
+    if not selected.batched_units:
         return replace(agenda, phase=Phase.COLLECTING, ready=Batch(selected.units))
 
-    others = selected.divided - selected.new - selected.drifted
+    others = selected.batched_units - selected.new - selected.drifted
     backlog = Backlog(later=others, growing=selected.new).appended(selected.drifted)
-    return replace(agenda, phase=Phase.COLLECTING, divided=selected.divided, batch_size=selected.batch_size, backlog=backlog)
+    return replace(
+        agenda, phase=Phase.COLLECTING, batched_units=selected.batched_units, batch_size=selected.batch_size, backlog=backlog
+    )
 
 
 def _with_removals(agenda: Agenda, planned: Planned) -> Agenda:
@@ -160,10 +162,10 @@ def _after_plan(agenda: Agenda, planned: Planned) -> Agenda:
 
 
 def _waits_for_budget(agenda: Agenda, planned: Planned) -> bool:
-    if agenda.phase is not Phase.COLLECTING or not agenda.divided:
+    if agenda.phase is not Phase.COLLECTING or not agenda.batched_units:
         return False
     growing = {decision.source.unit for decision in planned.plan.decisions if adds_target(decision)}
-    has_just_joined = planned.batch.urgent and agenda.divided.isdisjoint(growing)
+    has_just_joined = planned.batch.urgent and agenda.batched_units.isdisjoint(growing)
     return bool(growing) and not has_just_joined
 
 
@@ -193,7 +195,7 @@ def _after_problem(agenda: Agenda, result: Entangled | ParentBlocked | Failed) -
     agenda = replace(agenda, urgent_plan_failed=True, repeat=True)
     if agenda.phase in (Phase.PRUNING, Phase.DONE):
         return agenda
-    selected = agenda.divided.intersection(batch.units or ())  # they may not have had their turn yet
+    selected = agenda.batched_units.intersection(batch.units or ())  # they may not have had their turn yet
     return replace(agenda, backlog=replace(agenda.backlog, later=agenda.backlog.later | selected))
 
 

@@ -130,7 +130,7 @@ def _wind_down(agenda: Agenda) -> tuple[Agenda, Step]:
 
 
 def _write(agenda: Agenda, planned: Planned) -> tuple[Agenda, Step]:
-    if agenda.phase is Phase.COLLECTING and not agenda.divided:
+    if agenda.phase is Phase.COLLECTING and not agenda.batched_units:
         return agenda, CheckBudget(agenda.removals.values())
     running = agenda.running | {planned.batch}
     return replace(agenda, ready=None, running=running), Write(planned, len(agenda.backlog.current))
@@ -140,7 +140,7 @@ def _urgent_batch(agenda: Agenda) -> Batch | None:
     units = frozenset(filter(agenda.is_free, agenda.backlog.urgent))
     if not units or agenda.has_urgent_batch:
         return None
-    return Batch(units, urgent=True, is_one_of_several=bool(agenda.divided))
+    return Batch(units, urgent=True, is_one_of_several=bool(agenda.batched_units))
 
 
 def _current_batch(agenda: Agenda) -> Batch | None:

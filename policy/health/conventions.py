@@ -180,7 +180,8 @@ def _meaning(condition: Manifest, conditions: Mapping[str, Manifest], live: Mani
         if truth == "True" or (type_ == "Available" and _is_scaled_to_zero(conditions, live)):
             return OK
         paused = type_ != "Ready" and reason.endswith("Paused")
-        delegates = type_ == "Valid" and _mapping(live, "spec").get("includes")  # another team may create those objects later
+        # Contour's HTTPProxy is not Valid until the HTTPProxies in `includes` exist. Another team may create them later.
+        delegates = type_ == "Valid" and _mapping(live, "spec").get("includes")
         undecided = not truth or (ready and truth != "False")
         return None if undecided or paused or delegates else WAIT
 

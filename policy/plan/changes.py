@@ -53,8 +53,9 @@ def numbered(plan: Plan, records: RecordIndex, follows: Callable[[Record], bool]
     changed = {}
     for decision, record in unrendered:
         if (change := withdrawn.get(decision.key)) is not None:
-            has_followed = change.follows and Reason.PRUNE_BLOCKED in (record.reason, change.confirmed)  # before a later edit
-            change = change._replace(replacement=names.get(decision.key, ""), follows=has_followed or follows(record))
+            # A removal that the delete budget has blocked, or that a user has confirmed, keeps its cause after a later edit.
+            keeps_cause = change.follows and Reason.PRUNE_BLOCKED in (record.reason, change.confirmed)
+            change = change._replace(replacement=names.get(decision.key, ""), follows=keeps_cause or follows(record))
             record = replace(record, change=change, group_id=group_ids.get(record.group_id, record.group_id))
             changed[decision.key] = with_record(decision, record)
     return plan.having(changed.get(decision.key, decision) for decision in plan.decisions)
@@ -176,7 +177,7 @@ def _free_targets(
         if before is None or _counts_as_new(before):
             free.setdefault((*place, ""), []).append(decision.source)
         elif before.ok and (hashed_name := _HASHED.fullmatch(key.name)):
-            # A copied source is created before the old one is deleted.
+            # A tool such as kustomize creates the new source before the old one is deleted, so the new copy may be Ready.
             free.setdefault((*place, hashed_name[1]), []).append(decision.source)
     return free
 

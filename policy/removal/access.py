@@ -102,16 +102,16 @@ class AccessRule:
             return Verdict()
 
         condition_is_false = decision.item.condition is False
-        left_to_users = condition_is_false and subjects.owned_by_client and not decision.forces
+        client_controls_subjects = condition_is_false and subjects.owned_by_client and not decision.forces
         if record.people and (condition_is_false or subjects.owned_by_client):
             withdrawn = granted(record, withdrawn)
-        elif left_to_users:
+        elif client_controls_subjects:
             return Verdict()
         changes_role = _changes_role(decision, subjects)
         if changes_role and cause == Reason.TERMINATING:  # a finalizer delays the replacement
             return Verdict(granted(record, subjects.people) if subjects.owned_by_client else subjects.people)
         if changes_role and cause in _WAITS:
-            withdrawn = subjects.people
+            withdrawn = subjects.people  # all lose the previous role, also those whom the manifest still names
         elif changes_role and not (condition_is_false or subjects.owned_by_client):
             staying = subjects.people - withdrawn
             return Verdict(withdrawn, Revocation(staying, cause, _OLD_ROLE) if staying else None)

@@ -54,7 +54,7 @@ class InventoryView(NamedTuple):
 class Applies(NamedTuple):
     """The applies for which a removal can wait."""
 
-    units: Container[str]  # the selected ones
+    units: Container[str]  # all units in the parent's scope
     has_left: Callable[[Record], bool]  # whether its namespace or Tenant is no longer served
     postponed: Callable[[Decision], bool]  # whether it waits for a later wave
     replacements: Replacements

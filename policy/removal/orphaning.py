@@ -7,8 +7,11 @@ from policy.plan.mentions import Mention
 from policy.ssa.fields import at
 from policy.ssa.payload import digest_of
 
-UNREADABLE = "it is kept, because it may belong to a group with deletion: Orphan ({cause}): correct that"
-UNMATCHED = f"{UNREADABLE}, or set policy.deletion in all groups: Orphan to keep it, or Remove to delete it"
+KEPT_AFTER_ERROR = "it is kept, because it may belong to a group with deletion: Orphan ({cause}): correct that"
+"""The message if the spec is invalid, or if a group with Orphan fails to render and may contain the binding."""
+
+KEPT_AS_AMBIGUOUS = f"{KEPT_AFTER_ERROR}, or set policy.deletion in all groups: Orphan to keep it, or Remove to delete it"
+"""The message if the target may belong to a group with Orphan or to a group with Remove."""
 
 
 def orphan_groups(parent: Parent) -> str:

@@ -43,8 +43,8 @@ def next_step(progress: Progress, parent: Parent) -> list[str]:
         WaitingFor.STATUS: f"waiting up to {SETTLE:.0f} s for a status that is newer than the apply",
     }
     newer = (
-        "a source has changed again, and its newest version follows the next overdue wave: "
-        f"to start with it now, run `{command('pause', parent)}` and then `{command('resume', parent)}`"
+        "a source has changed again, and Copyhold first updates a wave of the namespaces that were already waiting: "
+        f"to start with the newest version now, run `{command('pause', parent)}` and then `{command('resume', parent)}`"
     )
     return [
         *filter(None, (waits.get(progress.waiting_for), newer if progress.backlog.superseded else "")),

@@ -27,7 +27,7 @@ class Outcome:
     problem: Problem | None = None
     live: Live | None = None
     wrote: bool = False
-    orphan: str = ""  # the digest by which the parent can take the object back
+    orphan_digest: str = ""  # of an object that was orphaned; while it matches, the parent can manage the object again
 
     @property
     def stale(self) -> bool:

@@ -172,7 +172,7 @@ async def orphan(options: ExecuteOptions, owner: Owner, decision: Decision) -> O
             resource, key.namespace, key.name, operations, actor=actor_for(owner), proof=proof_for(owner)
         )
     digest = orphan_digest(whole | {"metadata": found["metadata"]}) if whole and not decision.keeps_origin else ""
-    return Outcome(decision, None, live=observe(found), wrote=len(operations) > 1, orphan=digest)
+    return Outcome(decision, None, live=observe(found), wrote=len(operations) > 1, orphan_digest=digest)
 
 
 def _orphan_label(found: Manifest) -> list[Manifest]:

@@ -321,8 +321,8 @@ def _record_outcome(ctx: ReconcileContext, state: ParentState, outcome: Outcome,
         result.requeue(desired.part)  # another client deleted a wanted target: create it again
     elif record is not None and _needs_watch(state, decision, record.reason):
         result.waits.add(Wait(resource_of(desired), desired.ref.namespace, desired.ref.name, desired.part))
-    if outcome.orphan:
-        state.add_orphan(outcome.orphan)
+    if outcome.orphan_digest:
+        state.add_orphan(outcome.orphan_digest)
         # With its UID in the record, the parent could take the orphan back even after a user has edited it.
         record = record and replace(record, uid="")
     state.put(decision.key, record)

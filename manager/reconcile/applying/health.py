@@ -97,7 +97,7 @@ class HealthChecks:
         self._state.put(record.key, with_health(record, checked.health, secret=checked.secret))
 
     async def run(self) -> list[tuple[str, Problem]]:
-        """Read and check the targets that are due. Returns the problems that need a retry, with their units."""
+        """Read and check the targets that are due. Returns the problems that need a retry, each with its unit or part."""
         failures: list[tuple[str, Problem]] = []
         due = iter(self._due.values())
         while chunk := list(islice(due, self._ctx.settings.width)):

@@ -38,11 +38,11 @@ async def withheld_bindings(
         elif not has_rendered(target.item, inputs.records.get(target.key) if inputs.records else None):
             replacing.setdefault(digest_of_item(target.item), set()).update(names_in(target))
 
-    complete = replace(rendering, failed_items=rendering.incomplete_items)
+    ignoring_rivals = replace(rendering, failed_items=rendering.incomplete_items)
     known = {
         key: each
         for key, each in records.items()
-        if key in own or is_certainly_unwanted(complete, inputs.intent, inputs.tenancy, each)
+        if key in own or is_certainly_unwanted(ignoring_rivals, inputs.intent, inputs.tenancy, each)
     }
     observed = await observe_records(plan_ctx, inputs.parent, inputs.actor, known, request)
     decisions = (
@@ -54,7 +54,10 @@ async def withheld_bindings(
 
 
 def _rendered(item: Item, renderings: Sequence[Desired]) -> Decision:
-    """The condition is not evaluated. As if it were false, only the people whom the parent has applied can be removed."""
+    """The decision for a binding that a failed item still renders.
+
+    A `policy.condition` is not evaluated, and counts as false. Only the people whom the parent has applied can then be removed.
+    """
     desired = renderings[0]
     named = _union(map(names_in, renderings))
     return Decision(

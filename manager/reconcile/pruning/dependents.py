@@ -59,7 +59,7 @@ async def _read_owners(
     async def read(record: Record) -> None:
         owners[record.key] = set()
         try:
-            with suppress(Forbidden, Gone):  # as in the search of a container
+            with suppress(Forbidden, Gone):  # a deleted target, or one that the ServiceAccount may not read, has no known owner
                 if found := await read_metadata(reader, resource_of(record), record.key, actor):
                     owners[record.key] = owners_of(found, records)
         except Problem as problem:

@@ -14,7 +14,7 @@ from manager.reconcile.planning.sample import sample
 from policy.kube.contents import is_binding
 from policy.plan.mentions import Mention, Mentions
 from policy.plan.producers.departure import departures
-from policy.removal.orphaning import UNMATCHED, UNREADABLE, guess, orphan_groups
+from policy.removal.orphaning import KEPT_AFTER_ERROR, KEPT_AS_AMBIGUOUS, guess, orphan_groups
 
 
 async def match_orphans(
@@ -31,7 +31,7 @@ async def match_orphans(
     try:
         intent = parent.intent()
     except Invalid as problem:
-        return {}, dict.fromkeys(removable, UNREADABLE.format(cause=problem))
+        return {}, dict.fromkeys(removable, KEPT_AFTER_ERROR.format(cause=problem))
 
     orphaning = [group for group in intent.groups if group.policy.deletion is Deletion.ORPHAN]
     others = [group for group in intent.groups if group.policy.deletion is Deletion.REMOVE]
@@ -53,10 +53,10 @@ async def match_orphans(
         deletion = guess(orphan_mention, remove_mention, failed=key in by_orphan_groups.unknown, left=left)
         if deletion is None:
             failure = by_orphan_groups.unknown.get(key) or by_remove_groups.unknown.get(key)
-            unmatched[key] = UNMATCHED.format(cause=failure or "a group with deletion: Remove names it too")
+            unmatched[key] = KEPT_AS_AMBIGUOUS.format(cause=failure or "a group with deletion: Remove names it too")
         elif deletion is Deletion.ORPHAN and orphan_mention is Mention.POSSIBLE and is_binding(key):
             # A wrong guess would keep access.
-            unmatched[key] = UNREADABLE.format(cause=by_orphan_groups.unknown[key])
+            unmatched[key] = KEPT_AFTER_ERROR.format(cause=by_orphan_groups.unknown[key])
         elif deletion is Deletion.ORPHAN:
             matched.append(key)
     return {key: records[key].orphaning() for key in matched}, unmatched

@@ -1,4 +1,4 @@
-"""Recognises an object that a parent has orphaned, and that has not changed since.
+"""Recognises an unchanged object that a parent has orphaned. Such an object *returns*: the parent manages it again.
 
 A user can write any metadata on an orphan. The proof is therefore a digest in the parent's status.
 """
@@ -42,7 +42,7 @@ def may_return(decision: Decision, owner: Owner) -> bool:
 
 
 def may_be_returning(item: Item) -> bool:
-    """Whether a desired target would be taken back if it is an orphan. `Merge` and `TakeOver` need no proof."""
+    """Whether an existing object would return if its digest is in `status.orphans`. `Merge` and `TakeOver` need no proof."""
     if item.desired is None or item.live is None or item.live.holdings:
         return False
     return item.desired.policy.creation is Creation.OWNER and item.desired.policy.deletion is Deletion.ORPHAN

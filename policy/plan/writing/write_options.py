@@ -44,7 +44,10 @@ def needs_live_object(decision: Decision) -> bool:
 
 
 def _ignored_paths(decision: Decision, desired: Desired) -> tuple[str, ...]:
-    """The paths that keep their live values. A takeover is forced, so an empty placeholder would overwrite a certificate."""
+    """The paths that keep their live values in each apply after the first, and in a takeover.
+
+    A takeover is forced, so it would replace a live value, such as an injected certificate, with the manifest's empty one.
+    """
     return desired.write_options.ignore if decision.verb == Verb.APPLY or decision.reason == Reason.TAKE_OVER else ()
 
 
