@@ -7,8 +7,11 @@ from apis.problems import Blocked, Forbidden, Gone
 from manager.cli.common import say
 from manager.cli.permit.options import program
 from manager.client.permits import client
-from manager.client.permits.catalog import offered
+from manager.client.permits.catalog import NotListed, offered
 from manager.client.permits.session import Session
+
+_CHECK_NAME = "if the template is global, add --global; otherwise, correct the name or the namespace"
+_CHECK_WEBHOOK = "ask an administrator to check the controller and its webhooks, and then try again"
 
 
 async def _why_not_offered(connection: Session, kind: str, name: str) -> str:
@@ -36,7 +39,7 @@ async def find(connection: Session, name: str, *, cluster_wide: bool) -> tuple[s
             except Blocked as problem:
                 if is_global != cluster_wide:
                     why = f"template {connection.namespace}/{name} does not exist, and global templates cannot be listed"
-                    remedy = "if the template is global, add --global; otherwise, correct the name or the namespace"
+                    remedy = _CHECK_WEBHOOK if isinstance(problem, NotListed) else _CHECK_NAME
                     raise Gone(f"{why} ({problem}): {remedy}") from None
                 say(f"copyhold: {forbidden}; the parameters are sent as they are")
                 return kind, None

@@ -14,15 +14,19 @@ from manager.client.permits import client
 from manager.client.permits.session import Session
 
 
+class NotListed(Blocked):
+    """The API server has accepted the dry run without the webhook's answer."""
+
+
 async def offered(connection: Session) -> list[Manifest]:
-    """The templates that the webhook lists. Raises Blocked if the user may not create permits, or if it lists none."""
+    """The templates that the webhook lists. Raises NotListed, and Blocked if the user may not create permits."""
     probe = client.new_permit(
         connection.namespace, None, {"template": {"kind": str(TemplateKind.LOCAL), "name": "list-templates"}}
     )
     probe["metadata"]["annotations"] = {LIST_TEMPLATES: "true"}
     params = (await client.create(connection, probe, dry_run=True))["spec"].get("params") or {}
     if "templates" not in params:
-        raise Blocked(Reason.REFUSED, "the admission webhook of Copyhold did not list the templates")
+        raise NotListed(Reason.REFUSED, "the admission webhook of Copyhold did not list the templates")
     return list(params["templates"])
 
 

@@ -162,13 +162,21 @@ def test_user_who_cannot_read_the_template_can_still_request(opened: Open) -> No
     assert bureau.objects[-1]["spec"]["params"] == {"user": "alice", "days": 2}
 
 
-def test_template_that_may_be_global_can_be_requested_as_advised(opened: Open) -> None:
-    """The webhook lists no templates here, as while the controller is down."""
+def test_request_without_the_webhook_is_not_advised_to_skip_the_search(opened: Open) -> None:
+    """With --global, the command would create a permit that has bypassed admission."""
     bureau = opened(refused={"GlobalResourcePermitTemplate": Forbidden("not yours")})
     result = call("request", "pod-reader")
     assert result.exit_code == 3
-    assert "if the template is global, add --global; otherwise, correct the name or the namespace" in result.stderr
-    assert call("request", "pod-reader", "--global").exit_code == 0
+    assert result.stderr.endswith(": ask an administrator to check the controller and its webhooks, and then try again\n")
+    assert not bureau.objects
+
+
+def test_request_with_a_refused_search_is_advised_to_name_the_kind(opened: Open) -> None:
+    bureau = opened(refused={"GlobalResourcePermitTemplate": Forbidden("not yours")})
+    bureau.refuse_create = Forbidden("a policy requires spec.reason")
+    assert "if the template is global, add --global; otherwise, correct the name" in call("request", "pod-reader").stderr
+    bureau.refuse_create = None
+    assert call("request", "pod-reader", "--global", "--reason", "debug").exit_code == 0
     assert bureau.objects[-1]["spec"]["template"] == {"kind": "GlobalResourcePermitTemplate", "name": "pod-reader"}
 
 
