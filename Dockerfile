@@ -1,4 +1,4 @@
-# The Copyhold controller in a container. `make image` builds it as copyhold:0.7.0.
+# The Copyhold controller in a container. `make image` builds it as copyhold:0.8.0.
 # It contains the examples and the embedded cluster, because `copyhold init` and `copyhold test` work in the released images.
 
 # helm renders the charts of Templates. go.mod pins its version, and go.sum the checksums of its sources.

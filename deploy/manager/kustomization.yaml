@@ -8,7 +8,7 @@ labels:
     app.kubernetes.io/part-of: copyhold
 images:
 - name: copyhold
-  newTag: 0.7.0
+  newTag: 0.8.0
 resources:
 - namespace.yaml
 - accounts-namespace.yaml
