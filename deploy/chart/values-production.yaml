@@ -9,12 +9,3 @@ impersonation:
   namespaces: [copyhold-accounts]
   # A TenantResource or a local permit template must name this ServiceAccount of its own namespace.
   serviceAccounts: ["*/copyhold-runner"]
-
-# Parents delete data, such as a PersistentVolumeClaim or a Namespace, only after a confirmation.
-confirmDataDeletion: true
-# A deleted parent leaves that data behind instead of waiting, so that Helm, Argo CD and Flux can remove it and revert that.
-leaveUnconfirmedData: true
-
-permits:
-  # An ended permit stays in the access report for this time, unless its template has a `keepFor`.
-  keepFor: 90d

@@ -128,14 +128,6 @@ trustedRoles: []
 # How many seconds a deleted parent waits if its ServiceAccount was deleted too. After that, its targets are left behind.
 serviceAccountGracePeriod: 60
 
-# If true, TenantResources and GlobalTenantResources delete data, such as a PersistentVolumeClaim or a Namespace, only after a
-# confirmation. The field policy.confirmDeletion does the same for one group.
-confirmDataDeletion: false
-
-# If true, a deleted TenantResource or GlobalTenantResource waits for no confirmation. It leaves those targets behind, unlocked.
-# A parent of the same name takes them back, and `copyhold confirm` deletes them.
-leaveUnconfirmedData: false
-
 # The number of targets that the TenantResources of one Tenant may have. Further ones are not created, and none is deleted.
 maxTenantTargets: 50000
 
@@ -165,8 +157,8 @@ permits:
   # Extends the ClusterRole copyhold-incident, also for active permits: metrics (kubectl top pod), events (events.k8s.io),
   # debug (kubectl debug).
   incidentOptions: []
-  # How long an ended permit is kept for the access report if its template has no `keepFor`, for example 90d.
-  # If both are empty, the permit is deleted at its end. A change applies only to new requests.
+  # How long an ended permit is kept for the access report if its template has no `keepFor`. Empty means 90d.
+  # With 0s, the permit is deleted at its end. A change applies only to new requests.
   keepFor: ""
 
 # Sends notifications about permits to webhooks. See docs/guides/notifications.md.
@@ -261,7 +253,6 @@ crds:
 uninstall:
   enabled: true
   # keep: parents and targets stay for a new installation. remove: all parents are deleted, and their targets are pruned.
-  # remove fails before it deletes anything while `keepFor` retains a permit. The guide has the commands for that case.
   targets: keep
   # expire: active permits end, and their access is revoked. keep: their access stays until Copyhold is installed again.
   permits: expire

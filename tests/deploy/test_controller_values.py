@@ -193,16 +193,15 @@ def test_the_chart_works_as_a_conditional_subchart(helm: Helm, tmp_path: Path, e
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("values", [{}, {"confirmDataDeletion": True}])
-def test_data_needs_a_confirmation_only_on_request(helm: Helm, values: Manifest) -> None:
-    assert ("--confirm-data-deletion" in pod_of(helm.rendered(values))["containers"][0]["args"]) == bool(values)
+@pytest.mark.parametrize("value", [True, False])
+def test_reused_values_of_earlier_releases_change_nothing(helm: Helm, value: bool) -> None:
+    assert helm.rendered({"confirmDataDeletion": value, "leaveUnconfirmedData": value}) == helm.rendered()
 
 
 @pytest.mark.soak
-def test_the_production_values_keep_permits_for_90_days(helm: Helm) -> None:
-    production = yaml.safe_load((CHART / "values-production.yaml").read_text())
-    assert "--permit-keep-for=90d" in pod_of(helm.rendered(production))["containers"][0]["args"]
-    assert "--permit-keep-for" not in str(pod_of(helm.rendered({})))
+def test_an_empty_retention_leaves_the_default_to_the_controller(helm: Helm) -> None:
+    assert "--permit-keep-for=0s" in pod_of(helm.rendered({"permits": {"keepFor": "0s"}}))["containers"][0]["args"]
+    assert "--permit-keep-for" not in str(pod_of(helm.rendered({"permits": {"keepFor": ""}})))
 
 
 @pytest.mark.soak

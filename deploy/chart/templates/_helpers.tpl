@@ -196,12 +196,6 @@ The arguments of the controller, as a JSON list.
 {{- range .Values.trustedRoles -}}
 {{- $args = append $args (printf "--trusted-role=%s" .) -}}
 {{- end -}}
-{{- if .Values.confirmDataDeletion -}}
-{{- $args = append $args "--confirm-data-deletion" -}}
-{{- end -}}
-{{- if .Values.leaveUnconfirmedData -}}
-{{- $args = append $args "--leave-unconfirmed-data" -}}
-{{- end -}}
 {{- if and .Values.maxTenantTargets (ne (int64 .Values.maxTenantTargets) 50000) -}}
 {{- $args = append $args (printf "--max-tenant-targets=%d" (int64 .Values.maxTenantTargets)) -}}
 {{- end -}}
