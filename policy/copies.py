@@ -234,7 +234,8 @@ _REQUIRED_KEYS = {
 def with_keys(source: Manifest, keys: Collection[str], renames: Collection[tuple[str, str]] = ()) -> Manifest:
     """A ConfigMap or Secret with only these keys, or with all if none is listed. The type depends on the arguments alone.
 
-    A renamed key replaces a key that has its new name.
+    A renamed key replaces a key that has its new name. A choice of keys also removes all annotations, because an operator may
+    have saved the other keys in one.
     """
     if not keys and not renames:
         return source
@@ -251,6 +252,8 @@ def with_keys(source: Manifest, keys: Collection[str], renames: Collection[tuple
         for name in DATA_FIELDS
     }
     kept = {name: value for name, value in (source | maps).items() if name not in maps or value}
+    if keys:
+        kept["metadata"] = {name: value for name, value in source["metadata"].items() if name != "annotations"}
     valid = any(all(map(is_in_copy, required)) for required in _REQUIRED_KEYS.get(source.get("type", ""), [set()]))
     return kept if valid else kept | {"type": "Opaque"}
 

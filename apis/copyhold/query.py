@@ -109,7 +109,8 @@ class Reference(_Lookup):
     the default."""
     keys: Annotated[tuple[_DataKey, ...], Field(min_length=1, max_length=64)] | None = None
     """The keys of a ConfigMap or Secret to copy, such as `[ca.crt]`. Defaults to all. A Secret becomes `Opaque` if its type
-    requires a key that is not listed. With `optional: false`, a missing key blocks the copies."""
+    requires a key that is not listed. With `optional: false`, a missing key blocks the copies. A copy with `keys` inherits
+    no annotation."""
     rename_keys: Annotated[dict[str, _DataKey], Field(max_length=64)] | None = None
     """New names for keys of a ConfigMap or Secret, such as `{tls.crt: cert.pem}`. `keys` lists the names in the source. A
     Secret becomes `Opaque` if its type requires a key that is renamed."""

@@ -201,3 +201,17 @@ def test_keys_are_selected_and_then_renamed(keys, renames, type_, data):
     secret = source("Secret", type="kubernetes.io/tls", data={"tls.crt": "c", "tls.key": "k", "ca.crt": "a"})
     copy = with_keys(secret, keys, renames.items())
     assert (copy["type"], copy["data"]) == (type_, data)
+
+
+@pytest.mark.parametrize("kind", ["Secret", "ConfigMap"])
+@pytest.mark.parametrize(
+    ("keys", "renames", "inherits"),
+    [(["ca.crt"], {}, False), (["ca.crt", "tls.key"], {"ca.crt": "root.pem"}, False), ([], {"ca.crt": "root.pem"}, True)],
+)
+def test_a_copy_with_keys_inherits_no_annotation(kind, keys, renames, inherits):
+    """Operators save the whole object in an annotation, such as banzaicloud.com/last-applied."""
+    metadata = {"labels": {"app": "web"}, "annotations": {"example.org/last-applied": '{"tls.key": "k"}'}}
+    original = source(kind, metadata, data={"ca.crt": "a", "tls.key": "k"})
+    copy = copy_of(with_keys(original, keys, renames.items()))
+    assert ("annotations" in copy["metadata"], copy["metadata"]["labels"]) == (inherits, {"app": "web"})
+    assert "annotations" in original["metadata"]

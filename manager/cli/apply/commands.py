@@ -148,7 +148,7 @@ def reconcile(name: str, **given: Any) -> int:
     multiple=True,
     callback=split_commas,
     metavar="KEY,...",
-    help="Copy only these keys of a Secret or ConfigMap. '*' copies all keys again.",
+    help="Copy only these keys of a Secret or ConfigMap, and no annotation. '*' copies all keys again.",
 )
 @click.option(
     "--label", "labels", multiple=True, metavar="KEY=VALUE", help="Set a label on the copies. KEY- removes it. Can be repeated."

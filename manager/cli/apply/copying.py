@@ -45,7 +45,7 @@ from policy.apply.copy_parent import (
 from policy.apply.field_managers import FIELD_MANAGER
 from policy.apply.other_copies import Copiers, check_not_copied, copiers, same_source_notes
 from policy.apply.progress import argument
-from policy.copies import copy_of
+from policy.copies import copy_of, with_keys
 from policy.plan.decide import Owner, Verb
 from policy.plan.messages.failures import some
 from policy.ssa.payload import is_mark
@@ -143,7 +143,7 @@ async def copy_object(session: Session, request: CopyRequest, options: Options, 
     sources = await _read_sources(session, request)
     _check_keys(request, source.keys, sources)
     resolve_account(parent.intent().identity, "", session.planner.accounts, "--service-account")
-    warnings += [*_changes(live, parent), *_source_warnings(request, sources)]
+    warnings += [*_changes(live, parent), *_source_warnings(request, [with_keys(each, source.keys) for each in sources])]
 
     if exports:
         warn(warnings)

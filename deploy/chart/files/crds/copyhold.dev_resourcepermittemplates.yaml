@@ -979,7 +979,7 @@ spec:
                           keys:
                             description: 'The keys of a ConfigMap or Secret to copy, such as `[ca.crt]`. Defaults to all.
                               A Secret becomes `Opaque` if its type requires a key that is not listed. With `optional: false`,
-                              a missing key blocks the copies.'
+                              a missing key blocks the copies. A copy with `keys` inherits no annotation.'
                             type: array
                             items:
                               type: string
