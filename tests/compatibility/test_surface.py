@@ -72,6 +72,9 @@ def test_everything_that_a_release_offered_is_still_offered(recording: Path) -> 
         ("0.6.0/surface.txt", 2458),
         ("0.6.0/vocabulary.txt", 463),
         ("0.6.0/json.txt", 940),
+        ("0.7.0/surface.txt", 2551),
+        ("0.7.0/vocabulary.txt", 466),
+        ("0.7.0/json.txt", 951),
     ],
 )
 def test_released_list_cannot_be_shortened(file: str, lines: int) -> None:
