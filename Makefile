@@ -118,13 +118,13 @@ crds: $(READY) ## Generate deploy/crds from the models
 
 # A chart cannot read files outside its folder, so it has copies of the manifests. The wheel does not contain deploy either, so
 # the examples get a copy of the roles that they bind.
-chart: ## Copy deploy/crds, deploy/manager, deploy/restart and deploy/families into the Helm chart
+chart: ## Copy deploy/crds, deploy/manager and deploy/families into the Helm chart
 	rm -rf deploy/chart/files
 	mkdir -p deploy/chart/files
-	cp -R deploy/crds deploy/manager deploy/restart deploy/families deploy/chart/files/
+	cp -R deploy/crds deploy/manager deploy/families deploy/chart/files/
 	rm deploy/chart/files/manager/namespace.yaml
 	find deploy/chart/files -name kustomization.yaml -delete
-	cp deploy/manager/roles-users.yaml deploy/restart/restarter.yaml manager/client/examples/
+	cp deploy/manager/roles-users.yaml deploy/manager/restarter.yaml manager/client/examples/
 
 docs: $(READY) ## Generate the reference pages in docs/reference
 	$(BIN)/python -c 'from pathlib import Path; from apis.reference import pages; \

@@ -13,9 +13,6 @@ type Schema = dict[str, Any]
 CATEGORY = "copyhold"
 """`kubectl get copyhold` lists the objects of all Copyhold kinds."""
 
-SELECTABLE_SINCE = (1, 31)
-"""The first Kubernetes version that enables `selectableFields` by default. 1.30 drops them unless a feature gate is set."""
-
 _ROOT: Schema = {
     "apiVersion": {"description": "The group and version of this representation of the object.", "type": "string"},
     "kind": {"description": "The kind of the object.", "type": "string"},
@@ -27,11 +24,8 @@ class NotStructural(TypeError):
     """The model cannot be expressed as a structural schema. This is a bug in the model, not a user error."""
 
 
-def crd(kind: Kind, *, selectable: bool = False) -> Manifest:
-    """Build the CRD of a kind, with one version that is both served and stored. Raises NotStructural.
-
-    `selectable` adds `selectableFields`, which Kubernetes 1.29 rejects.
-    """
+def crd(kind: Kind) -> Manifest:
+    """Build the CRD of a kind, with one version that is both served and stored. Raises NotStructural."""
     names: Manifest = {
         "kind": kind.kind,
         "listKind": f"{kind.kind}List",
@@ -47,7 +41,7 @@ def crd(kind: Kind, *, selectable: bool = False) -> Manifest:
         "additionalPrinterColumns": [_column(column) for column in kind.columns],
         "schema": {"openAPIV3Schema": _object(kind.model)},
     }
-    if selectable and kind.selectable:
+    if kind.selectable:
         version["selectableFields"] = [{"jsonPath": path} for path in kind.selectable]
     return {
         "apiVersion": "apiextensions.k8s.io/v1",

@@ -67,7 +67,7 @@ class Kind:
     status: bool = True
     prune_budget: bool = True  # whether the delete budget limits its removals
     target_finalizer: str = ""  # a finalizer that its targets carry
-    selectable: tuple[str, ...] = ()  # JSONPaths for `--field-selector`, on servers that support them
+    selectable: tuple[str, ...] = ()  # JSONPaths for `--field-selector`
     library: bool = False  # the kind of an owner of the Python library; the controller does not serve it
     origins: bool = True  # False if admission would refuse the origin annotation on its targets
     traits: Traits = field(init=False, compare=False, repr=False)

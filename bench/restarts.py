@@ -59,7 +59,7 @@ async def measure_bare(shape: Shape, version: Version, note: Note, lane: Lane) -
 
 
 async def _prepare(run: Run) -> None:
-    for manifest in yaml.safe_load_all((run.version.tree / "deploy/restart/restarter.yaml").read_text()):
+    for manifest in yaml.safe_load_all(next(run.version.tree.glob("deploy/*/restarter.yaml")).read_text()):
         await run.stand.apply(manifest)
     await concurrently(run.stand.apply, map(_deployment, run.shape.names))
     await run.warm_up()

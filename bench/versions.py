@@ -33,7 +33,7 @@ class Version:
     @property
     def has_restarts(self) -> bool:
         """Whether it has `policy.restart`."""
-        return (self.tree / "deploy/restart").exists()
+        return any(self.tree.glob("deploy/*/restarter.yaml"))
 
 
 @contextmanager

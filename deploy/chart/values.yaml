@@ -147,7 +147,7 @@ permits:
     resources: [roles, rolebindings, clusterroles, clusterrolebindings]
   # Grants the controller the verb `bind`. Without it, only the permit's ServiceAccount can empty a binding that a finalizer blocks.
   # Also lets the controller end a permit's changes to common built-in kinds itself, such as a quota or a Deployment.
-  # If `impersonation` is limited, `bind` is never granted, and a policy confines the rest to targets. That needs Kubernetes 1.30.
+  # If `impersonation` is limited, `bind` is never granted, and a policy confines the rest to targets.
   bind: true
   # The built-in roles (view, edit, admin) that include each permit role. With an empty list, you bind the role yourself.
   roles:

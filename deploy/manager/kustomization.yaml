@@ -20,6 +20,7 @@ resources:
 - role-settings.yaml
 - roles-users.yaml
 - distributor.yaml
+- restarter.yaml
 - flowschema.yaml
 - priorityclass.yaml
 - deployment.yaml

@@ -88,14 +88,15 @@ rules:
   - copyhold-tenants
   verbs: [get, create, update, patch, delete]
 - apiGroups: [admissionregistration.k8s.io]
-  resources: [mutatingwebhookconfigurations]
+  resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
   resourceNames: [copyhold]
   verbs: [get, create, update, patch, delete]
+# Deleting the configuration that releases up to 0.7.0 registered on Kubernetes 1.29.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingwebhookconfigurations]
-  resourceNames: [copyhold, copyhold-policies]
-  verbs: [get, create, update, patch, delete]
-# On clusters without ValidatingAdmissionPolicy, the webhook checks the permissions of users instead.
+  resourceNames: [copyhold-policies]
+  verbs: [get, delete]
+# Checking the permissions of the requesters, reviewers and runners of permits.
 - apiGroups: [authorization.k8s.io]
   resources: [subjectaccessreviews]
   verbs: [create]

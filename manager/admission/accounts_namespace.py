@@ -53,7 +53,6 @@ def accounts_namespace() -> AdmissionPolicy:
         },
         validations=(
             Validation(
-                # The match condition of a webhook has no namespace, and must then send the Pod to the webhook.
                 expression=f"!variables.pod || (namespaceObject != null && !{_is_platforms(_NAMESPACE_LABELS)})",
                 message=f"{_RESERVED}: create the Pod in another namespace",
                 explain=f"'Pod ' + object.metadata.name + {json.dumps(f': {_RESERVED}: create the Pod in another namespace')}",

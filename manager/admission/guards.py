@@ -24,7 +24,6 @@ from apis.intent import Family
 from apis.kind import EVERY, kinds, parents
 from apis.meta import GROUP, TENANT_LABEL
 from apis.optional_kinds import V2
-from manager.admission.match_conditions import REFUSED
 from manager.admission.policies import MAY_WRITE_RECORDS, NOT_SYSTEM, AdmissionPolicy, ResourceRule, Validation
 from policy.plan.deletion import ORPHANING
 
@@ -270,7 +269,7 @@ _RECORDS_CONDITIONS = {
     # A storage migration rewrites every object, unchanged, as a ServiceAccount of kube-system.
     "not-a-system-component": NOT_SYSTEM,
     # After a match, the API server converts the request three more times and computes the message, even if it allows the write.
-    REFUSED: f"!{MAY_WRITE_RECORDS}",
+    "refused-by-the-policy": f"!{MAY_WRITE_RECORDS}",
 }
 
 _RECORDS = Validation(

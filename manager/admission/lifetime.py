@@ -7,7 +7,7 @@ after its last owner. A policy works only together with its binding, so deleting
 | --- | --- |
 | a policy that sees Namespaces, Pods or ServiceAccounts (`AdmissionPolicy.crd`) | that CRD |
 | the binding of such a policy | the controller's ClusterRole; its namespace, if that is terminating or there is no such role |
-| a webhook that replaces such a policy, or sees Template Operator's objects | the controller's permissions in its namespace |
+| a webhook that sees Template Operator's objects | the controller's permissions in its namespace |
 | all other policies, bindings and webhook configurations | the last of Copyhold's CRDs |
 """
 

@@ -176,7 +176,6 @@ def _account(name: str, kind: Kind, variables: dict[str, str], message: str, rem
                 ),
             ),
         ),
-        native=True,
     )
 
 

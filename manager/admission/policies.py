@@ -91,13 +91,10 @@ class AdmissionPolicy:
     - `conditions` are the match conditions. The API server evaluates every match condition, even after a false one, so the
        manifest joins them with `&&`. Put a cheap condition that exempts many requests first.
     - `variables` are evaluated at most once, when they are first used.
-    - `eager` names cheap variables that never fail, in their order. A webhook's match condition computes them once, and inlines
-       the others.
     - `label` limits the policy to objects that have that label before or after the request.
     - `namespace` limits the policy to that Namespace and the objects in it.
     - `params` is an apiVersion and a kind. The policy is evaluated for each object of that kind. For a namespaced kind, these
        are the objects in the request's namespace.
-    - `native` means that no webhook replaces the policy on an older server, because an outage would block other users.
     - `crd` is set if the policy matches objects that are not Copyhold's. It must not outlive that CRD or the controller.
     """
 
@@ -106,11 +103,9 @@ class AdmissionPolicy:
     validations: tuple[Validation, ...]
     conditions: Mapping[str, str] = field(default_factory=dict)
     variables: Mapping[str, str] = field(default_factory=dict)
-    eager: tuple[str, ...] = ()
     label: str = ""
     namespace: str = ""
     params: tuple[str, str] | None = None
-    native: bool = False
     crd: str = ""
 
     def manifests(self) -> tuple[Manifest, Manifest]:

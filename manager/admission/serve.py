@@ -145,8 +145,7 @@ async def serve(
     server = Server(handlers, certificates, reviewed=status.reviewed)
     port = await _listen(server, *serving.listen)
     place = Url(serving.place.host, port) if isinstance(serving.place, Url) and not serving.place.port else serving.place
-    standing = [webhooks.standing(asked.policies, place, "", reach)] if asked.policies else []
-    trust = Trust(cluster, certificates, [*asked.manifests(place, "", reach), *standing], now, min(SETTLE, period))
+    trust = Trust(cluster, certificates, asked.manifests(place, "", reach), now, min(SETTLE, period))
     certificates.announce = trust.announce
     try:
         registration = _Registration(cluster, place, reach, asked, set() if unregistered is None else unregistered, owned)

@@ -11,7 +11,6 @@ from apis.meta import Manifest
 from apis.problems import Gone, Stale
 from manager.admission import guards, permits
 from manager.admission.accounts_namespace import accounts_namespace
-from manager.admission.fallback import kind_of, supports_policies
 from manager.admission.lifetime import Owners, with_settled_owners
 from manager.admission.origin import origin
 from manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING, AdmissionPolicy
@@ -67,14 +66,11 @@ async def keep(
 ) -> tuple[str, ...]:
     """Create or repair the policies. Returns those that were written, as `Kind/name`.
 
-    A correct policy is only read. Additions by others are removed, because they could weaken the policy. Nothing happens if the
-    server has no ValidatingAdmissionPolicy (see `fallback.py`). With `owners`, the policies are deleted with the installation,
-    and a policy whose CRD is missing is deleted instead.
+    A correct policy is only read. Additions by others are removed, because they could weaken the policy. With `owners`, the
+    policies are deleted with the installation, and a policy whose CRD is missing is deleted instead.
 
     Raises API errors, including Stale if another replica writes at the same time.
     """
-    if not await supports_policies(cluster):
-        return ()
     written = []
     for policy in policies(manager_namespace=manager_namespace, allowed=allowed, families=families, platform=platform):
         for manifest in policy.manifests():
@@ -103,9 +99,7 @@ async def remove(cluster: Cluster) -> tuple[str, ...]:
     """
     removed = []
     for kind in (MUTATING, VALIDATING, BINDING, POLICY):
-        resource = await kind_of(cluster, kind)
-        if resource is None:
-            continue
+        resource = await cluster.resource(API_VERSION, kind)
         for live in (await cluster.list(resource, labels=SELECTOR, metadata=True)).items:
             metadata = live["metadata"]
             name = metadata["name"]

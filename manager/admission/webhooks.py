@@ -6,9 +6,7 @@
 | `templates.copyhold.dev` (validating) | creation or update of a permit template | allowed |
 | `parents.copyhold.dev` (validating) | a new or changed spec of a TenantResource or GlobalTenantResource | allowed |
 | those of `manager/stakater/admission/hooks.py` | Template Operator's Templates, instances and strict outputs | denied |
-| `copyhold-*.policies.copyhold.dev` (validating) | requests that the policy would deny (`match_conditions.py`) | denied |
 
-The policy webhooks exist only on API servers without ValidatingAdmissionPolicy, and stay registered when the controller stops.
 The permit webhooks block only new permits and transitions during an outage. No webhook that fails closed is called for the
 controller's own writes, which carry an impersonation extra, or for its Leases and Secrets, which have no target labels.
 
@@ -28,9 +26,8 @@ from apis.meta import GROUP, Manifest
 from apis.problems import Blocked, Forbidden, Invalid, Problem, Stale
 from apis.values import value_class
 from manager.admission.lifetime import Owners
-from manager.admission.match_conditions import conditions
 from manager.admission.permits import is_manager
-from manager.admission.policies import API_VERSION, LABELS, MUTATING, VALIDATING, AdmissionPolicy, namespace_selector
+from manager.admission.policies import API_VERSION, LABELS, MUTATING, VALIDATING, namespace_selector
 from manager.admission.sync import delete, put
 from manager.kube.interfaces import Cluster
 from manager.kube.retries import retry_on
@@ -118,11 +115,6 @@ class WebhookScope:
         return webhook | {"matchConditions": [*webhook.get("matchConditions", ()), condition]}
 
     @property
-    def standing(self) -> str:
-        """The name of the configuration that replaces the policies."""
-        return f"{self.name}-policies"
-
-    @property
     def selector(self) -> Manifest:
         """A `namespaceSelector`."""
         return namespace_selector(self.namespaces)
@@ -169,43 +161,15 @@ def native(place: Place, bundle: str, reach: WebhookScope = EVERYWHERE) -> tuple
     return mutating, validating | {"webhooks": [*validating["webhooks"], _scoped(parents, reach)]}
 
 
-def standing(policies: Sequence[AdmissionPolicy], place: Place, bundle: str, reach: WebhookScope = EVERYWHERE) -> Manifest:
-    """Build the configuration that replaces the policies on an older API server. It has one webhook for each policy."""
-    return configuration(
-        VALIDATING, reach.standing, [_policy_webhook(policy, place, bundle, reach) for policy in policies], reach
-    )
-
-
-def path_of(policy: AdmissionPolicy) -> str:
-    """The URL path of the webhook that replaces a policy."""
-    return f"/policies/{policy.name}"
-
-
-def _policy_webhook(policy: AdmissionPolicy, place: Place, bundle: str, reach: WebhookScope) -> Manifest:
-    matched = policy.manifests()[0]["spec"]["matchConstraints"]
-    made = webhook(place, bundle, path_of(policy), f"{policy.name}.policies.{GROUP}", seconds=10, failure="Fail") | {
-        "rules": matched["resourceRules"],
-        "namespaceSelector": matched["namespaceSelector"],
-        "objectSelector": matched["objectSelector"],
-        "sideEffects": "None",
-        "matchConditions": conditions(policy),
-    }
-    return reach.while_installed(made) if policy.crd else made
-
-
 @value_class
 class WebhookSelection:
-    """The webhooks to register: those for Copyhold's own kinds if `permits` is set, and those that `more` returns.
-
-    `policies` are the policies that webhooks must replace.
-    """
+    """The webhooks to register: those for Copyhold's own kinds if `permits` is set, and those that `more` returns."""
 
     permits: bool = True
-    policies: Sequence[AdmissionPolicy] = ()
     more: Callable[[Place, str, WebhookScope], Sequence[Manifest]] = lambda _place, _bundle, _reach: ()
 
     def manifests(self, place: Place, bundle: str, reach: WebhookScope) -> list[Manifest]:
-        """The configurations without the replacement of policies. A process that registers its URL deletes them when it stops."""
+        """The configurations. A process that registers its URL deletes them when it stops."""
         more = [one | {"webhooks": list(map(reach.while_installed, one["webhooks"]))} for one in self.more(place, bundle, reach)]
         return [*(native(place, bundle, reach) if self.permits else ()), *more]
 
@@ -228,18 +192,15 @@ async def keep(
 ) -> tuple[str, ...]:
     """Create or repair the configurations. Returns those that were written, as `Kind/name`.
 
-    Without policies in `asked`, their replacement from before a Kubernetes upgrade is deleted. If the cluster refuses an optional
-    configuration, `refused` is called with its name, and the others are still written. With `owners`, the configurations are
-    deleted with the CRDs.
+    If the cluster refuses an optional configuration, `refused` is called with its name, and the others are still written. With
+    `owners`, the configurations are deleted with the CRDs.
 
     Raises API errors, including Stale after `ATTEMPTS` conflicts.
     """
     wanted, optional = asked.manifests(place, bundle, reach), asked.optional(place, reach)
-    if asked.policies:
-        policies = [policy for policy in asked.policies if owners is None or owners.allow(policy.crd)]
-        wanted.append(standing(policies, place, bundle, reach))
-    elif asked.permits:
-        await delete(cluster, VALIDATING, reach.standing)
+    if asked.permits:
+        # Releases up to 0.7.0 registered this configuration on Kubernetes 1.29. It fails closed, and no replica serves it.
+        await delete(cluster, VALIDATING, f"{reach.name}-policies")
     written = []
     for manifest in wanted:
         name = manifest["metadata"]["name"]
@@ -270,7 +231,7 @@ def _has_wildcard(configuration: Manifest) -> bool:
 
 
 async def withdraw(cluster: Cluster, place: Place, reach: WebhookScope = EVERYWHERE, asked: WebhookSelection = USUAL) -> None:
-    """Delete the configurations that still point to this address, except the replacement of policies. Raises API errors."""
+    """Delete the configurations that still point to this address. Raises API errors."""
     for manifest in asked.manifests(place, "", reach):
         places, name = _addresses(manifest), manifest["metadata"]["name"]
         await delete(cluster, manifest["kind"], name, lambda live, places=places: _addresses(live) == places)  # type: ignore[misc]

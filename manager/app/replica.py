@@ -20,12 +20,10 @@ from apis.kind import NATIVE, kinds
 from apis.meta import Manifest, Ref
 from apis.problems import Blocked, Forbidden, Problem
 from apis.reasons import Reason
-from manager.admission import fallback
 from manager.admission.lifetime import find_owners, installed_condition
-from manager.admission.policies import AdmissionPolicy
 from manager.admission.serve import serve
 from manager.admission.status import WebhookStatus
-from manager.admission.sync import keep, policies
+from manager.admission.sync import keep
 from manager.admission.webhooks import WebhookScope, WebhookSelection
 from manager.app import memory, preflight
 from manager.app.contact import Contact
@@ -49,6 +47,7 @@ from manager.kube.client import ApiCluster
 from manager.kube.clock import ServerTime
 from manager.kube.config import load
 from manager.kube.interfaces import Cluster
+from manager.kube.version import check_version
 from manager.permits.controller import events
 from manager.permits.controller.context import PermitObserver, Permits
 from manager.permits.notifications.notifier import Notifier
@@ -156,8 +155,8 @@ async def replica(
         charts = _charts(settings, endpoint, stack, budget)
         webhook = WebhookStatus(metrics.reviewed)
         probes.checks = {Check.RUNNING: lambda: startup.waiting or [NOT_STARTED]}
+        await startup.step("checking the Kubernetes version", lambda: check_version(cluster))
         await startup.step("checking the CRDs", lambda: _check_kinds(cluster, settings.controller.families))
-        standing = await startup.step("checking the Kubernetes version", lambda: _fallback_policies(cluster, settings))
         await startup.step("checking the permissions", lambda: preflight.check(cluster))
         if not settings.take_over:
             await startup.step("looking for Template Operator", lambda: optional.check_unserved(cluster, clock))
@@ -174,7 +173,7 @@ async def replica(
             replace(settings.controller, memory_limit=memory.container_limit()),
             elector=electing.holder,
             observer=build_observer(recorder, metrics, optional.metrics(metrics.registry)),
-            keep_policies=None if standing else lambda: _sync_policies(cluster, settings, electing.holder),
+            keep_policies=lambda: _sync_policies(cluster, settings, electing.holder),
             now=clock,
             permits=served,
             charts=charts,
@@ -188,7 +187,6 @@ async def replica(
                     renderer,
                     permits.keyring.sign,
                     clock,
-                    policies=standing,
                     cache=controller.cache,
                     platform=settings.controller.platform,
                 )
@@ -206,7 +204,7 @@ async def replica(
                 reach=WebhookScope(installed=installed),
                 owned=True,
                 status=webhook,
-                asked=WebhookSelection(settings.native, standing if settings.native else (), optional.configurations),
+                asked=WebhookSelection(settings.native, optional.configurations),
             )
             await startup.step("registering the webhooks", lambda: stack.enter_async_context(serving()))
         draining = await stack.enter_async_context(contextlib.AsyncExitStack())
@@ -324,21 +322,6 @@ async def _sync_policies(cluster: Cluster, settings: Settings, holder: Holder) -
     )
     if written:
         log.info("admission policies written", names=list(written))
-
-
-async def _fallback_policies(cluster: ApiCluster, settings: Settings) -> tuple[AdmissionPolicy, ...]:
-    """The policies that the webhook must enforce: none if the API server supports policies. Raises Blocked."""
-    if await fallback.supports_policies(cluster):
-        return ()
-    await fallback.check(cluster, served=settings.admission is not None)
-    log.info("this API server has no ValidatingAdmissionPolicy: the webhook enforces the policies instead")
-    ours = policies(
-        manager_namespace=settings.controller.namespace,
-        allowed=settings.controller.accounts.nameable,
-        families=settings.guarded,
-        platform=settings.controller.platform,
-    )
-    return tuple(policy for policy in ours if not policy.native)
 
 
 async def _enable_permits(permits: Permits, settings: Settings) -> Permits | None:

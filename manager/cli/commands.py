@@ -101,11 +101,8 @@ def main(debug: bool) -> None:
 
 @main.command()
 @click.argument("groups", nargs=-1, metavar="[GROUP ...]")
-@click.option(
-    "--selectable-fields", is_flag=True, help="Add the fields for `kubectl get --field-selector`. Kubernetes 1.29 rejects them."
-)
 @failing_plainly
-def crds(groups: tuple[str, ...], selectable_fields: bool = False) -> int:
+def crds(groups: tuple[str, ...]) -> int:
     """Print Copyhold's CustomResourceDefinitions as YAML.
 
     The default GROUP is copyhold.dev. The API groups of Stakater's Template Operator are templates.stakater.com,
@@ -128,7 +125,7 @@ def crds(groups: tuple[str, ...], selectable_fields: bool = False) -> int:
     for kind in kinds(EVERY):
         if kind.group in wanted:
             click.echo("---")
-            click.echo(compact_yaml(crd(kind, selectable=selectable_fields), width=120), nl=False)
+            click.echo(compact_yaml(crd(kind), width=120), nl=False)
     return 0
 
 

@@ -462,12 +462,13 @@ async def connect(
     allow_as: bool = False,
     warn: Callable[[str], None] | None = None,
 ) -> AsyncIterator[ApiCluster]:
-    """Connect to the cluster of `load_endpoint`. Raises Invalid and Unavailable.
+    """Connect to the cluster of `load_endpoint`. Raises Invalid and Unavailable, and Blocked if Kubernetes is too old.
 
     `allow_as` accepts a kubeconfig user with `as`; see `load`. `warn` replaces `say_warning` for the API server's warnings.
     """
     from manager.kube.client import ApiCluster
     from manager.kube.impersonated import ImpersonatedCluster
+    from manager.kube.version import check_version
     from manager.transport.client import Client
     from manager.transport.endpoint import As
 
@@ -480,9 +481,11 @@ async def connect(
         if isinstance(who := endpoint.credentials, As):
             direct = Client(replace(endpoint, credentials=who.credentials))
             stack.push_async_callback(direct.close, 1.0)
-            yield ImpersonatedCluster(client, who.user, ApiCluster(direct, **options), **options)
+            cluster: ApiCluster = ImpersonatedCluster(client, who.user, ApiCluster(direct, **options), **options)
         else:
-            yield ApiCluster(client, **options)
+            cluster = ApiCluster(client, **options)
+        await check_version(cluster)
+        yield cluster
 
 
 def say_warning(text: str) -> None:

@@ -6,7 +6,7 @@ With `data`, a restarted cluster keeps its objects, revisions, CA, tokens and Se
 
 import asyncio
 import secrets
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 from types import TracebackType
@@ -37,8 +37,7 @@ class Embedded:
     """An API server and its controllers. They run on the event loop that enters this context manager.
 
     `users` maps the names of additional users to their groups, as in `{"alice": ()}`, or to a User. `window` is the number of
-    changes to keep for watches. `clock` provides the time for object timestamps and token expiry. `unserved` lists built-in
-    resources to disable, such as `deployments.apps`.
+    changes to keep for watches. `clock` provides the time for object timestamps and token expiry.
     Raises OSError if the port is in use, and InUse if another process uses the data directory.
     """
 
@@ -51,7 +50,6 @@ class Embedded:
         clock: Callable[[], datetime] = utc_now,
         window: int = WINDOW,
         intercept: Intercept | None = None,
-        unserved: Collection[str] = (),
     ) -> None:
         self._port = port
         self._data = data
@@ -59,7 +57,6 @@ class Embedded:
         self._clock = clock
         self._window = window
         self._intercept = intercept
-        self._unserved = frozenset(unserved)
 
     server: ApiServer
     controllers: Controllers
@@ -108,7 +105,7 @@ class Embedded:
         self.tokens = facts.tokens((ADMIN, *self._users))
         owners = {ADMIN: (MASTERS,), **self._users}
         users = {self.tokens[name]: _user(name, given) for name, given in owners.items()}
-        self.server = assemble(store, users=users, key=facts.key(), clock=self._clock, unserved=self._unserved)
+        self.server = assemble(store, users=users, key=facts.key(), clock=self._clock)
         self.controllers = Controllers(self.server, authority=self.ca)
         self._face = HttpServer(self.server, journal, intercept=self._intercept)
         self._journal = journal

@@ -291,7 +291,7 @@ class ApiCluster:
         return await self._fetch(path, accept, headers)
 
     async def version(self) -> tuple[int, int]:
-        """The major and minor version of Kubernetes. Some providers write the minor version as `29+`."""
+        """The major and minor version of Kubernetes. Some providers write the minor version as `31+`."""
         found = orjson.loads(await self.get_raw("/version"))
         major, minor = (int(re.sub(r"\D", "", found.get(part) or "") or 0) for part in ("major", "minor"))
         return major, minor

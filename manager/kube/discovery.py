@@ -1,4 +1,4 @@
-"""Caches the kinds that a server serves. It requires aggregated discovery (v2 or v2beta1, Kubernetes 1.26 and later).
+"""Caches the kinds that a server serves. It requires aggregated discovery.
 
 A cache miss reloads discovery at most every `REFRESH_INTERVAL` seconds, so new kinds are found without a restart. If the server
 of an API group is down, its kinds are reported as Unavailable, never as unknown or deleted.
@@ -23,7 +23,7 @@ from manager.kube.interfaces import Resource
 REFRESH_INTERVAL = 3.0
 """The minimum number of seconds between two reloads that cache misses cause."""
 
-ACCEPT = ",".join(f"application/json;g=apidiscovery.k8s.io;v={version};as=APIGroupDiscoveryList" for version in ("v2", "v2beta1"))
+ACCEPT = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 _APISERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
 _CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 _METADATA_LIST = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
@@ -76,7 +76,7 @@ def _groups(document: bytes) -> list[dict[str, Any]]:
     except orjson.JSONDecodeError as error:
         raise Unavailable("discovery: the response is not JSON") from error
     if not isinstance(found, dict) or found.get("kind") != "APIGroupDiscoveryList":
-        raise Unavailable("discovery: the server does not support aggregated discovery (Kubernetes 1.26 and later do)")
+        raise Unavailable("discovery: the server does not support aggregated discovery (Copyhold needs Kubernetes 1.31 or newer)")
     groups: list[dict[str, Any]] = found.get("items") or []
     return groups
 

@@ -6,10 +6,8 @@ from apis.intent import CALLER, Identity
 from apis.meta import PARENT_EXTRA
 from apis.problems import Blocked, Forbidden, Gone, Invalid, Problem
 from apis.values import value_class
-from manager.admission.fallback import kind_of
-from manager.admission.policies import API_VERSION, BINDING, POLICY, VALIDATING
+from manager.admission.policies import API_VERSION, BINDING, POLICY
 from manager.admission.protection import NAME
-from manager.admission.webhooks import EVERYWHERE
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Actor
 from manager.reconcile.storage import inventory
@@ -72,14 +70,11 @@ async def is_installed(cluster: ApiCluster) -> bool:
 
 
 async def _is_enforced(cluster: ApiCluster) -> bool | None:
-    """Whether the policy, or the webhook that replaces it, denies requests. None if the caller may not read them."""
+    """Whether the policy denies requests. None if the caller may not read it."""
     try:
-        if (policies := await kind_of(cluster, POLICY)) is None:
-            found = await cluster.get(await cluster.resource(API_VERSION, VALIDATING), "", EVERYWHERE.standing)
-            return any(webhook["name"].startswith(f"{NAME}.") for webhook in (found or {}).get("webhooks") or ())
         binding = await cluster.get(await cluster.resource(API_VERSION, BINDING), "", NAME)
         denies = binding is not None and "Deny" in binding["spec"]["validationActions"]
-        return denies and await cluster.get(policies, "", NAME, metadata=True) is not None
+        return denies and await cluster.get(await cluster.resource(API_VERSION, POLICY), "", NAME, metadata=True) is not None
     except Blocked:
         return None
 

@@ -13,8 +13,7 @@ from apis.kind import parents
 from apis.meta import FINALIZER
 from apis.problems import Gone, Problem
 from manager.admission import guards
-from manager.admission.fallback import kind_of
-from manager.admission.policies import VALIDATING
+from manager.admission.policies import API_VERSION, VALIDATING
 from manager.kube.interfaces import Cluster
 from manager.stakater.admission.hooks import COLLECTED, collection_name, name_of
 from manager.stakater.cleanup import find_resource, let_go
@@ -46,9 +45,9 @@ def _admission_objects(family: Family) -> Iterator[tuple[str, str]]:
 
 
 async def _delete(cluster: Cluster, kind: str, name: str) -> None:
-    resource = await kind_of(cluster, kind)
-    found = await cluster.get(resource, "", name, metadata=True) if resource is not None else None
-    if resource is None or found is None:
+    resource = await cluster.resource(API_VERSION, kind)
+    found = await cluster.get(resource, "", name, metadata=True)
+    if found is None:
         return
     metadata = found["metadata"]
     try:

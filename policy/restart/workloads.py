@@ -13,7 +13,7 @@ KINDS = ("DaemonSet", "Deployment", "StatefulSet")
 SELECTOR = f"{RESTART}=true"
 
 RESTARTER = "copyhold-restarter"
-"""The ServiceAccount that restarts, in the controller's namespace. `deploy/restart` has its role and its admission policy."""
+"""The ServiceAccount that restarts, in the controller's namespace. `deploy/manager/restarter.yaml` has its role and policy."""
 
 _LONGEST_NAME = 63
 _REFERENCES = {"Secret": ("secret", "secretRef", "secretKeyRef"), "ConfigMap": ("configMap", "configMapRef", "configMapKeyRef")}

@@ -8,6 +8,9 @@ import pytest
 HERE = Path(__file__).parent
 ROOT = HERE.parents[1]
 
+DELETED = {line for line in (HERE / "deleted.txt").read_text().splitlines() if line and not line.startswith("#")}
+"""The lines of the releases' `surface.txt` that Copyhold no longer offers."""
+
 
 def numbers(version: str) -> list[int]:
     """The parts of a version, for comparisons."""

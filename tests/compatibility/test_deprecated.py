@@ -24,12 +24,13 @@ from policy.kube.timestamps import format_time
 from policy.plan.decide import Decision, Owner, Verb
 from policy.plan.order import Plan
 from policy.settings import ControllerSettings
+from tests.compatibility.recordings import DELETED
 from tests.support import build
 from tests.support.build import item, live, parent, record
 
 ROOT = Path(__file__).parents[2]
 LIST = (Path(__file__).with_name("releases") / "0.1.0/surface.txt").read_text().splitlines()
-RELEASED = [line.split()[1:3] for line in LIST if line.startswith("name ")]
+RELEASED = [line.split()[1:3] for line in LIST if line.startswith("name ") and line not in DELETED]
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from tests.compatibility.recordings import HERE, each_release
+from tests.compatibility.recordings import DELETED, HERE, each_release
 from tests.compatibility.surface import fields, flags, names
 
 NEVER_OFFERED = {"flag copyhold/crds --field-selector"}
@@ -49,8 +49,12 @@ def lost(lines: list[str]) -> list[str]:
 
 @each_release("surface.txt")
 def test_everything_that_a_release_offered_is_still_offered(recording: Path) -> None:
-    """To rename something, add the new name and keep the old one."""
-    assert lost(recording.read_text().splitlines()) == []
+    """To delete something, add its line to `deleted.txt`, and the upgrade step to the changelog."""
+    assert lost([line for line in recording.read_text().splitlines() if line not in DELETED]) == []
+
+
+def test_nothing_that_is_listed_as_deleted_is_offered() -> None:
+    assert set(lost(sorted(DELETED))) == DELETED
 
 
 @pytest.mark.parametrize(

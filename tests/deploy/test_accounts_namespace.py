@@ -92,7 +92,6 @@ def test_a_fresh_release_with_the_production_values_creates_the_namespace_and_ke
     for namespace, name in ((ACCOUNTS_NAMESPACE, "baseline"), ("shop", "copyhold-runner"), (NAMESPACE, "distributor")):
         eventually(lambda at=namespace, name=name: may(api, MANAGER, "impersonate", "serviceaccounts", namespace=at, name=name))
     assert not may(api, MANAGER, "impersonate", "serviceaccounts", namespace="shop", name="default")
-    pod = api.get(ref("apps/v1", "Deployment", "copyhold", NAMESPACE)).expect(200).body["spec"]["template"]["spec"]
 
     site.installed()
     upgraded = manifests_in(site.helm.said("get", "manifest", "copyhold", "--namespace", NAMESPACE))

@@ -10,7 +10,6 @@ from typing import Any
 import pytest
 import yaml
 
-from apis.crd import crd
 from apis.intent import Family
 from apis.kind import kinds
 from manager.cli.commands import run
@@ -45,11 +44,11 @@ def built(kubectl: Path, folder: Path, components: list[str]) -> list[Manifest]:
     kustomization = {
         "apiVersion": "kustomize.config.k8s.io/v1beta1",
         "kind": "Kustomization",
-        "resources": ["deploy/manager", "deploy/restart"],
+        "resources": ["deploy/manager"],
         "components": [f"deploy/families/{component}" for component in components],
     }
     (folder / "deploy").mkdir()
-    for each in ("manager", "restart", "families"):
+    for each in ("manager", "families"):
         shutil.copytree(DEPLOY / each, folder / "deploy" / each)
     (folder / "kustomization.yaml").write_text(yaml.safe_dump(kustomization))
     done = subprocess.run(
@@ -503,12 +502,10 @@ def test_every_container_has_a_restricted_security_context(helm: Helm, values: M
 
 
 @pytest.mark.e2e
-@pytest.mark.parametrize(("version", "selectable"), [("1.29.15", False), ("v1.31.0-eks-a737599", True)])
-def test_the_crds_have_selectable_fields_where_the_server_has_them(helm: Helm, version: str, *, selectable: bool) -> None:
-    """Kubernetes 1.29 would reject them."""
-    text = helm.said("template", "copyhold", str(CHART), "--kube-version", version, "--show-only", "templates/crds.yaml")
-    rendered = {each["metadata"]["name"]: each["spec"] for each in yaml.load_all(text, yaml.CSafeLoader)}
-    assert rendered == {kind.crd_name: crd(kind, selectable=selectable)["spec"] for kind in kinds()}
+@pytest.mark.parametrize(("version", "accepted"), [("1.30.14", False), ("v1.31.0-eks-a737599", True)])
+def test_the_chart_needs_kubernetes_1_31(helm: Helm, version: str, *, accepted: bool) -> None:
+    done = helm.run("template", "copyhold", str(CHART), "--kube-version", version)
+    assert (done.returncode == 0, "requires kubeVersion" in done.stderr) == (accepted, not accepted)
 
 
 @pytest.mark.soak

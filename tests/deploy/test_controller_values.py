@@ -80,19 +80,6 @@ def test_impersonation_is_not_limited_by_default(helm: Helm) -> None:
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize(("version", "policy"), [("1.29.4", False), ("1.30.0-gke.1", True)])
-def test_the_policies_that_confine_the_controller_need_kubernetes_1_30(helm: Helm, version: str, policy: bool) -> None:
-    flags = ("--set=impersonation.limited=true", f"--kube-version={version}", f"--namespace={HOME}")
-    text = helm.said("template", "copyhold", str(CHART), *flags)
-    assert ("name: copyhold-controller-webhooks" in text) is policy
-    assert ("name: copyhold-controller-targets" in text) is policy
-    assert ("name: copyhold-restarter" in text) is policy
-    rendered = [each for each in yaml.safe_load_all(text) if each]
-    assert bool(granted(rendered, "patch", "namespaces")) is policy
-    assert bool(granted(rendered, "delete", "networkpolicies")) is policy
-
-
-@pytest.mark.soak
 @pytest.mark.parametrize("create", [True, False])
 def test_every_reference_to_the_service_account_uses_its_name(helm: Helm, create: bool) -> None:
     account = {"create": create, "name": "123", "annotations": {"role": "x"}, "labels": {"team": "a"}}

@@ -9,7 +9,7 @@ from tests.realserver import assets
 from tests.support.conda import installed
 from tests.support.programs import Unavailable
 
-VERSION = "1.29.4"
+VERSION = "1.31.4"
 INSTALLED = ("kube-apiserver", "kube-controller-manager")
 
 

@@ -1,4 +1,4 @@
-"""The main paths of `copyhold run` on the oldest supported Kubernetes, which has no ValidatingAdmissionPolicy."""
+"""The main paths of `copyhold run` on the oldest supported Kubernetes."""
 
 from collections.abc import Iterator
 from contextlib import closing
@@ -14,7 +14,6 @@ from tests.support.api import eventually, ref
 from tests.support.etcd_restore import check_restore
 from tests.support.fail_safe import JOB_CONTROLLERS, check_fail_safe
 from tests.support.library import Shop, define, definition
-from tests.support.manager.admission_outage import check_outage_and_removal
 from tests.support.permit_requests import SERVING, granted, permit_namespace, phases, request_permit
 from tests.support.policies import refused
 from tests.support.process import Place, Replica, lasts
@@ -58,8 +57,7 @@ def test_targets_are_created_protected_updated_and_deleted(place: Place) -> None
 
 
 @pytest.mark.usefixtures("replica")
-def test_the_library_finds_the_webhook_that_protects_its_targets(place: Place) -> None:
-    """This version has no ValidatingAdmissionPolicy."""
+def test_the_library_finds_the_policy_that_protects_its_targets(place: Place) -> None:
     define(place.api, definition())
     access = place.server.access
     with closing(Shop(Stage(place.api, access), access, place.folder)) as shop:
@@ -102,19 +100,13 @@ def test_a_permit_grants_access_and_ends(place: Place) -> None:
 
 
 def test_quiet_watches_are_not_reported(replica: Replica) -> None:
-    """This server sends no bookmarks on an idle watch, so the client's read timeout passes."""
+    """The client's read timeout passes on an idle watch if the server sends no bookmarks."""
 
     def quiet() -> None:
         assert replica.lines("watch interrupted") == []
         assert replica.probe("/readyz")[0] == 200
 
     lasts(READ_TIMEOUT + 15, quiet)
-
-
-def test_namespaces_can_be_created_after_the_controllers_namespace_is_deleted(pytestconfig: pytest.Config, tmp_path) -> None:
-    """The webhook that guards Tenants stays registered, and the API server skips it."""
-    with RealServer(found(pytestconfig, find)) as server, places(server, tmp_path) as prepared:
-        check_outage_and_removal(prepared, "namespace")
 
 
 @pytest.mark.parametrize("overtaken", [False, True], ids=["resourceVersions are lower", "resourceVersions have caught up"])

@@ -10,7 +10,7 @@ import signal
 import subprocess
 import sys
 from argparse import ArgumentParser
-from collections.abc import Callable, Collection
+from collections.abc import Callable
 from dataclasses import replace
 from datetime import datetime, timedelta
 from itertools import count
@@ -34,20 +34,17 @@ ACCESS, LOG, DATA = "access.json", "embedded.log", "data"
 class EmbeddedServer:
     """An embedded cluster that runs within the `with` block, like RealServer.
 
-    `durable` stores its objects in SQLite, so that they survive `restart`. `unserved` lists resources that it does not serve.
+    `durable` stores its objects in SQLite, so that they survive `restart`.
     With `ticking`, its clock advances one second at every reading. With `plain`, it also listens without TLS: a controller opens
     a connection for each watch, and in a short scenario the handshakes cost more than the reconciles.
     """
 
     access: Access
 
-    def __init__(
-        self, *, durable: bool = False, ticking: bool = False, plain: bool = False, unserved: Collection[str] = ()
-    ) -> None:
+    def __init__(self, *, durable: bool = False, ticking: bool = False, plain: bool = False) -> None:
         self._durable = durable
         self._ticking = ticking
         self._plain = plain
-        self._unserved = unserved
 
     def __enter__(self) -> Self:
         self._scratch = scratch()
@@ -87,7 +84,6 @@ class EmbeddedServer:
         flags = [str(self._folder), f"--port={port}", *(["--durable"] if self._durable else [])]
         flags += ["--ticking"] if self._ticking else []
         flags += ["--plain"] if self._plain else []
-        flags += [f"--unserved={resource}" for resource in self._unserved]
         with (self._folder / LOG).open("ab") as log:
             self._process = subprocess.Popen(
                 tethered(sys.executable, "-m", "tests.support.embedded", *flags),
@@ -129,7 +125,7 @@ def _ticking(start: datetime) -> Callable[[], datetime]:
     return lambda: start + timedelta(seconds=next(seconds))
 
 
-async def _serve(folder: Path, port: int, *, durable: bool, ticking: bool, plain: bool, unserved: Collection[str]) -> None:
+async def _serve(folder: Path, port: int, *, durable: bool, ticking: bool, plain: bool) -> None:
     from manager.embedded.apiserver.http import HOST, ServerConnection
     from manager.embedded.cluster import Embedded, utc_now  # only the serving process needs them
 
@@ -138,7 +134,7 @@ async def _serve(folder: Path, port: int, *, durable: bool, ticking: bool, plain
     loop.add_signal_handler(signal.SIGTERM, stopped.set)
     data, users = folder / DATA if durable else None, dict.fromkeys(ORDINARY, ())
     clock = _ticking(utc_now()) if ticking else utc_now
-    async with Embedded(data=data, port=port, users=users, clock=clock, unserved=unserved) as cluster:
+    async with Embedded(data=data, port=port, users=users, clock=clock) as cluster:
         ca = folder / "ca.crt"
         ca.write_text(cluster.ca)
         access = Access(cluster.url, ca, cluster.tokens, None)
@@ -157,7 +153,6 @@ def main() -> None:
     parser.add_argument("--durable", action="store_true")
     parser.add_argument("--ticking", action="store_true")
     parser.add_argument("--plain", action="store_true")
-    parser.add_argument("--unserved", action="append", default=[])
     given = parser.parse_args()
     gc.set_threshold(50_000)  # the server keeps most of what it allocates
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:

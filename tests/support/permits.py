@@ -2,7 +2,7 @@
 
 import asyncio
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
@@ -13,7 +13,6 @@ import uvloop
 
 from apis.copyhold.resourcepermit import KIND
 from manager.admission.certificates import LocalCertificates
-from manager.admission.policies import AdmissionPolicy
 from manager.admission.server import Server
 from manager.admission.webhooks import PERMITS, TEMPLATES, Url
 from manager.kube.client import ApiCluster
@@ -48,7 +47,6 @@ class PermitWebhook:
 
     access: Access
     requests: list[Manifest] = field(default_factory=list)
-    policies: Sequence[AdmissionPolicy] = ()
     platform: Preset = NO_PRESET
 
     def __post_init__(self) -> None:
@@ -91,7 +89,7 @@ class PermitWebhook:
             self._certificates = LocalCertificates([HOST], now)
             await self._certificates.refresh()
             self.bundle = self._certificates.bundle
-        decides = handlers(cluster, self._renderer, self.keyring.sign, now, policies=self.policies, platform=self.platform)
+        decides = handlers(cluster, self._renderer, self.keyring.sign, now, platform=self.platform)
         self._server = Server(decides, self._certificates)
         self.place = Url(HOST, await self._server.start(HOST, self.place.port))
 

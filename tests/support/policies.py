@@ -62,9 +62,8 @@ def _obeyed(attempt: Callable[[], Reply], policy: str) -> bool:
 
 
 def _said(policy: str, message: str) -> bool:
-    """Whether the message is from this policy or from its fallback webhook. No test server has both."""
-    webhook = f'admission webhook "{policy}.policies.{GROUP}" denied the request: '
-    return f"ValidatingAdmissionPolicy '{policy}'" in message or message.startswith(webhook)
+    """Whether the message is from this policy."""
+    return f"ValidatingAdmissionPolicy '{policy}'" in message
 
 
 def canary() -> list[Manifest]:

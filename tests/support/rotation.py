@@ -11,12 +11,12 @@ from tests.support.stage import Stage, group
 from tests.support.workloads import deployment
 
 RESTARTER = "system:serviceaccount:copyhold-system:copyhold-restarter"
-MANIFESTS = ROOT / "deploy/restart/restarter.yaml"
+MANIFESTS = ROOT / "deploy/manager/restarter.yaml"
 WAIT = {"restart": True, "wait": True}
 
 
 def install_restarter(admin: Api) -> None:
-    """Apply `deploy/restart`. Its policy concerns no other user, so it can stay."""
+    """Apply the restarter. Its policy concerns no other user, so it can stay."""
     admin.apply(ref("v1", "Namespace", "copyhold-system")).expect(200, 201)
     manifests = manifests_in(MANIFESTS.read_text())
     for manifest in manifests:

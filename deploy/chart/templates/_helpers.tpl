@@ -76,13 +76,6 @@ Not empty if the controller may impersonate only the listed ServiceAccounts.
 {{- end -}}
 
 {{/*
-Not empty if the cluster has ValidatingAdmissionPolicies.
-*/}}
-{{- define "copyhold.admissionPolicies" -}}
-{{- if semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version -}}yes{{- end -}}
-{{- end -}}
-
-{{/*
 Not empty if `helm uninstall` runs the Job, which needs a ClusterRoleBinding.
 */}}
 {{- define "copyhold.uninstallJob" -}}

@@ -30,7 +30,6 @@
 {{ include "copyhold.impersonation.binding" (list $ "copyhold-impersonate-named" $namespace (ternary "ClusterRole" "Role" (eq $namespace "*"))) }}
 {{- end }}
 {{- end }}
-{{- if include "copyhold.admissionPolicies" . }}
 ---
 # A webhook receives the objects that it matches, and a mutating one can change them. This policy keeps the controller from
 # pointing its webhooks at Secrets or RBAC objects. The controller cannot change the policy.
@@ -116,6 +115,5 @@ metadata:
 spec:
   policyName: copyhold-controller-targets
   validationActions: [Deny]
-{{- end }}
 {{- end }}
 {{- end }}

@@ -17,7 +17,7 @@
 {{- $rules := include "copyhold.rules" (list $.Values.permits.kinds (list "get" "patch" "delete")) | fromYamlArray }}
 {{- range rest .rules }}
 {{- /* With limited impersonation, the policy copyhold-controller-targets confines every verb except bind. */}}
-{{- $confined := and (include "copyhold.admissionPolicies" $) (not (has "bind" .verbs)) }}
+{{- $confined := not (has "bind" .verbs) }}
 {{- if and $.Values.permits.bind (or (not $limited) $confined) }}
 {{- $rules = append $rules . }}
 {{- end }}

@@ -102,6 +102,5 @@ def protection(controller_namespaces: Sequence[str] = ()) -> AdmissionPolicy:
         conditions={"not-the-manager": _NEEDS_CHECK, "not-a-system-component": NOT_SYSTEM, "not-a-permit": NOT_A_PERMIT},
         # A variable can use only the variables before it.
         variables=shared.VARIABLES | fields.VARIABLES | of_rules | edits.for_preset(controller_namespaces) | messages.VARIABLES,
-        eager=("self", "marks", "oldMarks", "held", "wasHeld", "parents", "binding", "platform", "sameMarks", "changed"),
         validations=tuple(rule.check.validation() for rule in RULES),
     )

@@ -7,21 +7,21 @@ from time import monotonic
 
 import orjson
 
-from apis.crd import SELECTABLE_SINCE, crd
+from apis.crd import crd
 from apis.intent import Family
 from apis.kind import NATIVE, Kind, kinds
 from apis.meta import ACCOUNTS_NAMESPACE, GROUP, PROTECTED, TARGET_PREFIX, TENANT_LABEL, Manifest
 from apis.problems import AlreadyExists, Blocked, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.values import value_class
-from manager.admission.fallback import kind_of
 from manager.admission.lifetime import find_owners
-from manager.admission.policies import POLICY, SELECTOR
+from manager.admission.policies import API_VERSION, POLICY, SELECTOR
 from manager.admission.sync import keep
 from manager.admission.sync import remove as remove_policies
 from manager.kube.client import ApiCluster
 from manager.kube.dynamic import DynamicClient
 from manager.kube.resources import CRDS, NAMESPACES
+from manager.kube.version import check_version
 from policy.accounts_namespace import namespace_manifest
 
 MANAGER = f"{GROUP}/install"
@@ -58,14 +58,13 @@ async def install(
     `namespace` is the controller's. `allowed` are ServiceAccounts as `namespace/name` (see `admission.keep`). `families` are the
     API groups to install besides the native one. Raises a Problem if a request fails.
     """
+    await check_version(cluster)
     wanted = kinds(families | NATIVE)
     created = [kind.crd_name for kind in wanted if await _apply_crd(cluster, kind, update=update)]
     for kind in wanted:
         await _until(lambda kind=kind: _is_served(cluster, kind))  # type: ignore[misc]
     await _create_accounts_namespace(cluster)
-    policy = await kind_of(cluster, POLICY)
-    if policy is None:
-        return Installed(tuple(created))  # the controller's webhook replaces the policies
+    policy = await cluster.resource(API_VERSION, POLICY)
     there = (await cluster.list(policy, labels=SELECTOR, metadata=True)).items
     if update or not there:
         owners = await find_owners(cluster)
@@ -102,8 +101,7 @@ async def _apply_crd(cluster: ApiCluster, kind: Kind, *, update: bool) -> bool:
     live = await cluster.get(CRDS, "", kind.crd_name, metadata=True)
     if live is not None and not update:
         return False
-    selectable = bool(kind.selectable) and await cluster.version() >= SELECTABLE_SINCE
-    body = orjson.dumps(crd(kind, selectable=selectable))
+    body = orjson.dumps(crd(kind))
     return (await cluster.apply(CRDS, "", kind.crd_name, body, manager=MANAGER, force=True)).created
 
 

@@ -1,6 +1,6 @@
 """Builds an API server from its components. No other module knows all of them."""
 
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime
 
 from apis.meta import Manifest
@@ -30,15 +30,12 @@ CRDS = "customresourcedefinitions.apiextensions.k8s.io"
 _VERBS = {"CREATE": "create", "UPDATE": "update", "DELETE": "delete"}
 
 
-def assemble(
-    store: Store, *, users: Mapping[str, User], key: bytes, clock: Callable[[], datetime], unserved: Collection[str] = ()
-) -> ApiServer:
+def assemble(store: Store, *, users: Mapping[str, User], key: bytes, clock: Callable[[], datetime]) -> ApiServer:
     """Build a server on a store.
 
-    `users` maps static tokens to their users. `key` (32 bytes) signs ServiceAccount tokens. `unserved` lists built-in resources
-    to disable, such as `deployments.apps`.
+    `users` maps static tokens to their users. `key` (32 bytes) signs ServiceAccount tokens.
     """
-    registry = Registry(served for served in openapi.builtin() if served.resource not in unserved)
+    registry = Registry(openapi.builtin())
     authorizer = RbacAuthorizer(store)
     tokens = Tokens(key, store, clock)
     authenticator = Authenticator(users, tokens)

@@ -1,16 +1,14 @@
-"""Maps the admission server's paths to the handlers for permits, permit templates, parents and fallback policies."""
+"""Maps the admission server's paths to the handlers for permits, permit templates and parents."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from datetime import datetime
 from functools import partial
 
 from apis.copyhold import VERSION
 from apis.meta import GROUP, Manifest
-from manager.admission.evaluate import Reviewer
-from manager.admission.policies import AdmissionPolicy
 from manager.admission.server import Handler
 from manager.admission.specs import review_parent
-from manager.admission.webhooks import PARENTS, PERMITS, TEMPLATES, path_of
+from manager.admission.webhooks import PARENTS, PERMITS, TEMPLATES
 from manager.controller.cache import Cache
 from manager.kube.interfaces import Cluster, ClusterReader
 from manager.permits.validation.template import TemplateOf
@@ -36,18 +34,13 @@ def handlers(
     sign: Sign,
     now: Callable[[], datetime],
     *,
-    policies: Sequence[AdmissionPolicy] = (),
     cache: Cache | None = None,
     platform: Preset = NO_PRESET,
 ) -> Mapping[str, Handler]:
-    """The handler for each path.
-
-    `now` returns the API server's time. `policies` are the admission policies that the API server cannot evaluate itself.
-    """
+    """The handler for each path. `now` returns the API server's time."""
     admission = PermitAdmission(template_reader(cluster), renderer.check, sign, now, Lookups(cluster, cache), platform)
-    asked: dict[str, Handler] = {
+    return {
         PERMITS: admission.review,
         TEMPLATES: admission.template,
         PARENTS: partial(review_parent, renderer.check, tenancy=None if cache is None else lambda: cache.tenancy),
     }
-    return asked | {path_of(policy): Reviewer(cluster, policy).review for policy in policies}

@@ -32,7 +32,7 @@ MOST_BYTES = 8 * MIB
 FIRST_POLL = 1.0
 """The least seconds between two reads of the workloads. The delay grows with the time since the apply."""
 
-_NOT_INSTALLED = "upgrade the Helm chart on Kubernetes 1.30 or newer, or apply the manifests in deploy/restart"
+_NOT_INSTALLED = "upgrade the Helm chart, or apply deploy/manager/restarter.yaml"
 
 
 @value_class

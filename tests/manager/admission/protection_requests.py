@@ -16,7 +16,7 @@ from apis.meta import (
 )
 from manager.apimachinery.meta.attributes import User
 from manager.apimachinery.policies.request import AdmissionRequest, VersionedKind
-from tests.manager.admission.comparison import Stored, request
+from tests.manager.admission.evaluation import Stored, request
 
 SPACE, TERMINATING, PLATFORM_SPACE = "space", "going", "platform-system"
 NOW = "2030-01-01T00:00:00Z"

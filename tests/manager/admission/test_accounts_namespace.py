@@ -8,7 +8,6 @@ import pytest
 from apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, RBAC, TENANT_LABEL
 from manager.admission.accounts_namespace import NAME, accounts_namespace
 from manager.admission.policies import NAMESPACE_NAME
-from manager.admission.webhooks import Url, WebhookScope, standing
 from policy.accounts_namespace import TENANT_LABELS, namespace_manifest
 from tests.realserver.access import Access
 from tests.support.api import Api, Manifest, eventually, ref
@@ -137,10 +136,6 @@ def test_a_team_that_had_both_labels_keeps_its_pods_and_cannot_claim_the_namespa
         relabel(team, {"example.com/owner": "solar"}).expect(200)
 
 
-def test_the_policy_and_its_webhook_select_only_the_namespace() -> None:
-    policy = accounts_namespace()
-    own, scope = ({"key": NAMESPACE_NAME, "operator": "In", "values": [name]} for name in (ACCOUNTS_NAMESPACE, "shop"))
-    assert policy.manifests()[0]["spec"]["matchConstraints"]["namespaceSelector"] == {"matchExpressions": [own]}
-    for reach, expressions in ((WebhookScope(), [own]), (WebhookScope(namespaces=("shop",)), [own, scope])):
-        (webhook,) = standing([policy], Url("127.0.0.1", 1), "", reach)["webhooks"]
-        assert webhook["namespaceSelector"] == {"matchExpressions": expressions}
+def test_the_policy_selects_only_the_namespace() -> None:
+    own = {"key": NAMESPACE_NAME, "operator": "In", "values": [ACCOUNTS_NAMESPACE]}
+    assert accounts_namespace().manifests()[0]["spec"]["matchConstraints"]["namespaceSelector"] == {"matchExpressions": [own]}

@@ -11,15 +11,14 @@ from apis.kind import EVERY, kinds
 from apis.meta import GROUP
 from manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, VALIDATING
 from manager.admission.sync import policies
-from manager.admission.webhooks import Url, WebhookScope, WebhookSelection
+from manager.admission.webhooks import Url, WebhookScope, WebhookSelection, configuration, webhook
 from manager.stakater.admission.hooks import configurations
 from tests.realserver.access import Access
 from tests.support.api import Api, eventually, ref
 from tests.support.controller_rbac import NAMESPACE
 from tests.support.embedded import beside
 from tests.support.exchange import Broken
-from tests.support.fallback import older_embedded, older_real
-from tests.support.manager.admission_outage import PARTS, check_outage_and_removal, developer
+from tests.support.manager.admission_outage import PARTS, developer
 from tests.support.permit_requests import SERVING
 from tests.support.process import Replica, install
 from tests.support.process import place as places
@@ -116,11 +115,16 @@ def test_the_policies_return_if_a_deleted_part_is_applied_again(server: Access, 
         eventually(lambda: names(place.api, BINDING) == names(place.api, POLICY) == before, timeout=60)
 
 
-@pytest.mark.soak
-@pytest.mark.parametrize("part", PARTS)
-def test_the_webhook_for_namespaces_fails_closed_in_an_outage_but_not_after_a_removal(
-    server: Access, tmp_path: Path, part: str
-) -> None:
-    """The API server has no ValidatingAdmissionPolicy."""
-    with older_real(server.programs) if server.programs else older_embedded() as own, places(own, tmp_path) as place:
-        check_outage_and_removal(place, part)
+@pytest.mark.e2e
+def test_the_webhooks_that_replaced_the_policies_in_0_7_0_are_deleted(server: Access, tmp_path: Path) -> None:
+    """They remain if Kubernetes 1.29 was upgraded while the controller ran, and would refuse requests for ever."""
+    rule = {"apiGroups": [""], "apiVersions": ["*"], "operations": ["CREATE"], "resources": ["namespaces"]}
+    hook = webhook(Url("127.0.0.1", 1), "", "/policies/copyhold-tenants", f"tenants.policies.{GROUP}", seconds=1, failure="Fail")
+    left = configuration(VALIDATING, "copyhold-policies", [hook | {"rules": [rule], "sideEffects": "None"}], WebhookScope())
+    with beside(server) as own, places(own, tmp_path) as place:
+        user, namespace = developer(place.api), ref("v1", "Namespace", "shop")
+        place.api.create(left).expect(201)
+        eventually(lambda: user.create(namespace, dryRun="All").expect(500))
+        place.replica(*SERVING).ready()
+        place.api.get(left).expect(404)
+        eventually(lambda: user.create(namespace).expect(201), timeout=60)

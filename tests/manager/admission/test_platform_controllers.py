@@ -1,4 +1,4 @@
-"""`copyhold run --platform openshift`, with admission policies and with the webhook that replaces them."""
+"""`copyhold run --platform openshift` lets the platform's controllers complete protected objects."""
 
 import pytest
 from click.testing import CliRunner
@@ -6,7 +6,6 @@ from click.testing import CliRunner
 from manager.cli.commands import main
 from tests.support.api import eventually, ref
 from tests.support.embedded import beside
-from tests.support.fallback import older_embedded, older_real
 from tests.support.policies import refused
 from tests.support.process import place as places
 from tests.support.stage import config_map, group
@@ -17,13 +16,9 @@ PROTECTION = "copyhold-protection"
 ADDITION = {"metadata": {"annotations": {"openshift.io/sa.scc.uid-range": "1000/10"}}}
 
 
-@pytest.fixture(params=["policies", "webhook"])
-def place(request, server, tmp_path):
-    if request.param == "policies":
-        separate = beside(server)
-    else:
-        separate = older_real(server.programs) if server.programs else older_embedded()
-    with separate as running, places(running, tmp_path) as prepared:
+@pytest.fixture
+def place(server, tmp_path):
+    with beside(server) as running, places(running, tmp_path) as prepared:
         prepared.replica("--admission-url", "https://127.0.0.1:0", "--platform", "openshift").ready()
         yield prepared
 
@@ -50,7 +45,6 @@ def test_only_the_platforms_controllers_complete_a_namespace_or_service_account(
     controller.merge_patch(targets[1], {"imagePullSecrets": [{"name": "registry"}]}).expect(200)
 
 
-@pytest.mark.parametrize("place", ["policies"], indirect=True)
 def test_plan_uses_the_published_preset_unless_a_flag_is_set(place, tmp_path):
     place.api.create(ref("v1", "Namespace", "openshift-dns")).expect(201)
     eventually(lambda: place.api.get(config_map("copyhold-settings", namespace="copyhold-system")).expect(200))

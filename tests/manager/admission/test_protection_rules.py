@@ -8,7 +8,7 @@ import pytest
 from manager.admission.protection import RULES, fields, messages, protection, shared
 from manager.admission.protection.rule import cel
 from manager.apimachinery.policies.request import AdmissionRequest
-from tests.manager.admission.comparison import Comparison, Verdict
+from tests.manager.admission.evaluation import Evaluation, Verdict
 from tests.manager.admission.protection_requests import PLATFORM_SPACE, cluster
 from tests.manager.admission.protection_rows import ALLOWED, REFUSED
 
@@ -16,13 +16,13 @@ POLICY = protection([PLATFORM_SPACE])
 
 
 @pytest.fixture(scope="module")
-def alone() -> dict[str, Comparison]:
+def alone() -> dict[str, Evaluation]:
     """For each rule, the policy without the other rules."""
     pairs = zip(RULES, POLICY.validations, strict=True)
-    return {rule.name: Comparison(replace(POLICY, validations=(validation,)), cluster()) for rule, validation in pairs}
+    return {rule.name: Evaluation(replace(POLICY, validations=(validation,)), cluster()) for rule, validation in pairs}
 
 
-def _refusals(alone: dict[str, Comparison], request: AdmissionRequest) -> dict[str, Verdict]:
+def _refusals(alone: dict[str, Evaluation], request: AdmissionRequest) -> dict[str, Verdict]:
     return {name: verdict for name, each in alone.items() if (verdict := each.policy(request)) != Verdict()}
 
 
@@ -31,12 +31,12 @@ def _read_by(*expressions: str) -> set[str]:
 
 
 @pytest.mark.parametrize(("rule", "row"), [(rule, row) for rule, rows in ALLOWED.items() for row in rows])
-def test_an_allowed_request_passes_every_rule(alone: dict[str, Comparison], rule: str, row: str) -> None:
+def test_an_allowed_request_passes_every_rule(alone: dict[str, Evaluation], rule: str, row: str) -> None:
     assert _refusals(alone, ALLOWED[rule][row]) == {}
 
 
 @pytest.mark.parametrize(("rule", "row"), [(rule, row) for rule, rows in REFUSED.items() for row in rows])
-def test_a_refused_request_fails_only_its_rule(alone: dict[str, Comparison], rule: str, row: str) -> None:
+def test_a_refused_request_fails_only_its_rule(alone: dict[str, Evaluation], rule: str, row: str) -> None:
     """An expression that cannot be evaluated would refuse the request too, but with the code 422."""
     request, words = REFUSED[rule][row]
     refusals = _refusals(alone, request)

@@ -417,9 +417,3 @@ def test_missing_server_exits_with_1(words: list[str], tmp_path: Path) -> None:
     assert result.exit_code == 1
     assert result.stderr.startswith("copyhold: ")
     assert len(result.stderr.splitlines()) == 1
-
-
-def test_crds_have_selectable_fields_only_on_request() -> None:
-    """Without the flag, the CRDs install on Kubernetes 1.29."""
-    printed = [CliRunner().invoke(main, ["crds", *words]).stdout for words in ([], ["--selectable-fields"])]
-    assert [text.count("selectableFields:") for text in printed] == [0, 1]

@@ -1,8 +1,6 @@
 """The installer creates CRDs and policies on an embedded cluster, and deletes only those that it created."""
 
 from collections.abc import AsyncIterator
-from contextlib import nullcontext
-from unittest.mock import AsyncMock
 
 import pytest
 
@@ -91,13 +89,8 @@ async def test_client_impersonates_a_user_with_groups(cluster: ApiCluster) -> No
 
 
 @pytest.mark.soak
-@pytest.mark.parametrize("version", [(1, 29), (1, 31)])
-async def test_selectable_fields_are_installed_where_the_server_has_them(
-    cluster: ApiCluster, monkeypatch: pytest.MonkeyPatch, version: tuple[int, int]
-) -> None:
-    """Kubernetes 1.29 would reject the CRD."""
-    monkeypatch.setattr(cluster, "version", AsyncMock(return_value=version))
+async def test_permits_can_be_selected_by_their_fields(cluster: ApiCluster) -> None:
     await install(cluster, namespace="copyhold-system")
     permits = await cluster.resource("copyhold.dev/v1alpha1", "ResourcePermit")
-    with nullcontext() if version > (1, 29) else pytest.raises(Invalid, match="not a known field selector"):
-        await cluster.list(permits, fields="status.phase=Requested,spec.requester.name=alice,spec.template.name=debug")
+    fields = "status.phase=Requested,spec.requester.name=alice,spec.template.name=debug"
+    assert not (await cluster.list(permits, fields=fields)).items

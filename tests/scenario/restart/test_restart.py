@@ -175,7 +175,7 @@ def test_a_failed_restart_stops_no_wave_and_is_repeated(stage):
         eventually(lambda: stage.api.as_user(RESTARTER).request("GET", "/apis/apps/v1/deployments").status == 403)
         fleet.rotate("1")
         fleet.becomes("1:0 1:0")
-        eventually(lambda: "apply the manifests in deploy/restart" in condition(stage, fleet.parent))
+        eventually(lambda: "apply deploy/manager/restarter.yaml" in condition(stage, fleet.parent))
         stage.ready(fleet.parent)
         manager.stop()
     finally:

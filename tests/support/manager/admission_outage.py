@@ -1,9 +1,8 @@
-"""Checks admission during an outage of Copyhold, and after its removal."""
+"""The parts of an installation, and a user whom their removal must not affect."""
 
 from apis.kind import kinds
-from tests.support.api import Api, eventually, ref
+from tests.support.api import Api, ref
 from tests.support.controller_rbac import NAMESPACE
-from tests.support.permit_requests import SERVING
 from tests.support.rbac import bind
 from tests.support.stage import RBAC
 
@@ -19,14 +18,3 @@ def developer(api: Api) -> Api:
     role, user = ({"apiGroup": RBAC, "kind": kind, "name": "developer"} for kind in ("ClusterRole", "User"))
     bind(api, ref(f"{RBAC}/v1", "ClusterRoleBinding", "developer") | {"roleRef": role, "subjects": [user]})
     return api.as_user("developer")
-
-
-def check_outage_and_removal(place, part: str) -> None:
-    """Kill the controller, and then delete one part of the installation."""
-    user, replica = developer(place.api), place.replica(*SERVING)
-    place.settled(replica)
-    replica.kill()
-    eventually(lambda: user.create(ref("v1", "Namespace", "shop"), dryRun="All").expect(500))
-    for each in PARTS[part]:
-        place.api.delete(each).expect(200)
-    eventually(lambda: user.create(ref("v1", "Namespace", "shop")).expect(201))

@@ -1534,5 +1534,9 @@ spec:
                 format: int64
             default:
               observedGeneration: -1
+    selectableFields:
+    - jsonPath: .status.phase
+    - jsonPath: .spec.requester.name
+    - jsonPath: .spec.template.name
     subresources:
       status: {}

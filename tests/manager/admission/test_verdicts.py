@@ -1,9 +1,8 @@
-"""The fallback webhook and its match conditions give the same verdict as the policies that they replace."""
+"""Each policy gives a verdict for many requests, without a server."""
 
-import re
 from collections.abc import Iterator
 from itertools import product
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
@@ -23,21 +22,17 @@ from apis.meta import (
     TENANT_LABEL,
     Manifest,
 )
-from apis.problems import Unavailable
 from manager.admission import guards, permits, sync
-from manager.admission.evaluate import QUESTIONS, KnownPermissions, NeedsAuthorization
-from manager.admission.match_conditions import NAMESPACE_CONTROLLER, REFUSED, conditions
-from manager.admission.policies import NAMESPACE_NAME, AdmissionPolicy
-from manager.admission.protection import protection
-from manager.apimachinery.meta.attributes import RequestAttributes, User
-from manager.apimachinery.policies.request import Operation, VersionedKind
+from manager.admission.policies import NAMESPACE_NAME
+from manager.apimachinery.meta.attributes import User
+from manager.apimachinery.policies.request import VersionedKind
 from manager.embedded.policies import AdmissionRequest
-from manager.kube.interfaces import Cluster
-from tests.manager.admission.comparison import TENANTS, Comparison, Stored, request
+from tests.manager.admission.evaluation import TENANTS, Evaluation, Stored, request
 
 SPACE, TERMINATING = "space", "going"
 ALL = (*sync.policies(manager_namespace="copyhold-system", allowed=["copyhold-system/distributor"]), guards.instance_accounts())
-POLICIES = [policy for policy in ALL if not policy.native]
+POLICIES = [policy for policy in ALL if policy not in permits.accounts()]
+NAMESPACE_CONTROLLER = "system:serviceaccount:kube-system:namespace-controller"
 DEPLOYER = f"system:serviceaccount:{SPACE}:deployer"
 USERS = {
     "alice": User("alice"),
@@ -246,109 +241,18 @@ def test_every_policy_has_test_requests() -> None:
     assert set(ROWS) == {policy.name for policy in POLICIES}
 
 
-@pytest.mark.parametrize("user", [*USERS.values(), *PEOPLE.values()], ids=[*USERS, *PEOPLE])
-@pytest.mark.parametrize("policy", POLICIES, ids=[policy.name for policy in POLICIES])
-@pytest.mark.soak
-async def test_webhook_returns_the_same_verdict_as_the_policy(stored: Stored, policy: AdmissionPolicy, user: User) -> None:
-    comparison = Comparison(policy, stored)
-    for row in ROWS[policy.name](user):
-        assert await comparison.webhook(row) == comparison.policy(row), row
-
-
-@pytest.mark.parametrize("user", [*USERS.values(), *PEOPLE.values()], ids=[*USERS, *PEOPLE])
-@pytest.mark.parametrize("policy", POLICIES, ids=[policy.name for policy in POLICIES])
-@pytest.mark.soak
-def test_match_conditions_select_exactly_the_denied_requests(stored: Stored, policy: AdmissionPolicy, user: User) -> None:
-    """Allowed requests may also match in a terminating namespace, or if the policy has parameters."""
-    comparison = Comparison(policy, stored)
-    for row in ROWS[policy.name](user):
-        if user.name == NAMESPACE_CONTROLLER and row.operation == Operation.DELETE and row.namespace != TERMINATING:
-            continue  # the namespace controller deletes only in terminating namespaces
-        passed, asked = comparison.policy(row).passed, comparison.asks(row)
-        assert asked or passed, f"a request that must be refused does not reach the webhook: {row}"
-        assert not asked or not passed or row.namespace == TERMINATING or policy.params, (
-            f"the webhook is called unnecessarily: {row}"
-        )
-
-
 def test_each_policy_denies_some_requests_and_allows_others(stored: Stored) -> None:
     for policy in POLICIES:
-        comparison = Comparison(policy, stored)
+        evaluation = Evaluation(policy, stored)
         rows = [row for user in (*USERS.values(), *PEOPLE.values()) for row in ROWS[policy.name](user)]
-        assert any(comparison.policy(row).passed for row in rows), policy.name
-        assert any(not comparison.policy(row).passed for row in rows), policy.name
+        assert any(evaluation.policy(row).passed for row in rows), policy.name
+        assert any(not evaluation.policy(row).passed for row in rows), policy.name
 
 
 @pytest.mark.parametrize("user", [*USERS.values(), *PEOPLE.values()], ids=[*USERS, *PEOPLE])
 def test_an_allowed_write_of_the_inventory_ends_at_the_match_condition(stored: Stored, user: User) -> None:
     """The API server then computes no validation and no message."""
-    comparison = Comparison(guards.records(), stored)
+    evaluation = Evaluation(guards.records(), stored)
     allowed = user in (PEOPLE["records"], USERS["an administrator"], USERS["the namespace controller"], USERS["the scheduler"])
     for row in of_records(user):
-        assert (comparison.policy(row).passed, comparison.matches(row)) == (allowed, not allowed), row
-
-
-# Expressions
-
-
-@pytest.mark.parametrize("policy", POLICIES, ids=[policy.name for policy in POLICIES])
-def test_match_conditions_use_only_variables_that_webhooks_have(policy: AdmissionPolicy) -> None:
-    """The API server also limits an expression to 100,000 characters."""
-    for condition in conditions(policy):
-        assert not re.search(r"\bvariables\b|\bnamespaceObject\b|\bparams\b", condition["expression"])
-        assert len(condition["expression"]) < 26_000
-    names = [condition["name"] for condition in conditions(policy)]
-    assert (REFUSED in names) == (policy.params is None)
-    assert list(policy.conditions) == names[: len(policy.conditions)]
-
-
-# Permissions
-
-
-async def test_subject_access_reviews_are_sent_once_and_only_when_needed(stored: Stored) -> None:
-    """The webhook first checks `assign` for all Tenants, and then for the Tenant that would select the namespace."""
-    comparison = Comparison(guards.tenants(), stored)
-    gold = {"metadata": {"name": "n", "labels": {"metal": "gold"}}}
-    row = request(USERS["alice"], VersionedKind("", "v1", "Namespace"), "namespaces", None, gold)
-    assert not (await comparison.webhook(row)).passed
-    asked = [review["spec"]["resourceAttributes"] for review in stored.asked]
-    assert [(each["verb"], each["name"]) for each in asked] == [("assign", ""), ("assign", "gold")]
-    stored.asked.clear()
-    await Comparison(protection(), stored).webhook(next(of_protection(USERS["alice"])))
-    assert stored.asked == []
-
-
-async def test_subject_access_review_contains_the_uid_groups_and_extra_of_the_user(stored: Stored) -> None:
-    rights = KnownPermissions(cast(Cluster, stored))
-    user = User("alice", "1", ("team",), {"scopes": ("a", "b")})
-    question = RequestAttributes(user, "update", GROUP, "*", "records")
-    with pytest.raises(NeedsAuthorization):
-        rights.decide(question)
-    await rights.ask(question)
-    assert not rights.decide(question).allowed
-    spec = stored.asked[0]["spec"]
-    assert {key: spec[key] for key in ("user", "uid", "groups", "extra")} == {
-        "user": "alice",
-        "uid": "1",
-        "groups": ["team"],
-        "extra": {"scopes": ["a", "b"]},
-    }
-
-
-async def test_number_of_subject_access_reviews_per_request_is_limited(stored: Stored) -> None:
-    selector = {"namespaceSelector": {"matchLabels": {"all": "yes"}}}
-    stored.grant("bob", PERMISSIONS["assign"] | {"resourceNames": [f"t{n}" for n in range(QUESTIONS + 1)]})
-    stored.objects[TENANTS.resource] = [{"metadata": {"name": f"t{n}"}, "spec": selector} for n in range(QUESTIONS + 1)]
-    made = {"metadata": {"name": "n", "labels": {"all": "yes"}}}
-    with pytest.raises(Unavailable, match="change fewer labels at once"):
-        await Comparison(guards.tenants(), stored).webhook(
-            request(User("bob"), VersionedKind("", "v1", "Namespace"), "namespaces", None, made)
-        )
-    assert len(stored.asked) == QUESTIONS
-
-
-async def test_missing_namespace_is_not_treated_as_terminating(stored: Stored) -> None:
-    row = request(
-        USERS["alice"], VersionedKind("", "v1", "ConfigMap"), "configmaps", config_map(PROTECTED_METADATA, "nowhere"), None
-    )
-    assert "is protected by" in (await Comparison(protection(), stored).webhook(row)).says
+        assert (evaluation.policy(row).passed, evaluation.matches(row)) == (allowed, not allowed), row
