@@ -91,6 +91,7 @@ class Policy:
     until: str = ""  # when the targets of a library's group are pruned, in RFC 3339
     confirm_deletion: bool = False
     restart: bool = False
+    disposable: bool = False
 
     @property
     def kept(self) -> Policy:
@@ -106,6 +107,7 @@ class Policy:
             rollout=self.rollout,
             until=self.until,
             confirm_deletion=self.confirm_deletion,
+            disposable=self.disposable,
         )
 
 

@@ -22,6 +22,11 @@ class Traits:
     target_hooks: str = "manager.reconcile.target_hooks:TargetHooks"  # the class with its own reads and writes of targets
     exception_hooks: str = "policy.permits.exceptions.parent:ParentSide"  # the class with its part in an exception
 
+    @property
+    def confirms_data(self) -> bool:
+        """Whether it deletes data only after a user's confirmation, and leaves that data behind when it is deleted."""
+        return self.has_groups and self.in_controller
+
 
 _NO_EXCEPTIONS = "policy.plan.exception_hooks:ExceptionHooks"
 

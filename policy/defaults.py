@@ -2,6 +2,7 @@
 
 ACCOUNT_GRACE = 60.0
 MAX_TENANT_TARGETS = 50_000
+PERMIT_KEEP_FOR = "90d"
 TEMPLATE_STEPS = 200_000_000
 WIDTH = 24  # more concurrent requests do not make a kube-apiserver faster
 WORKERS = 4

@@ -48,14 +48,12 @@ class PublishedSettings(Model):
     template_account: Account | None
     template_v2_account: Account | None
     tenants: TenantSource
-    confirm_data_deletion: bool
     max_tenant_targets: int = Field(ge=1)
     max_template_steps: int = Field(ge=1, le=10**15)
     allow_chart_digest_mismatch: bool
     leases: bool = True
     platform: Preset = NO_PRESET
     permit_keep_for: str = ""
-    leave_unconfirmed_data: bool = False
     impersonation: tuple[Annotated[str, Field(pattern=IMPERSONATION_ENTRY)], ...] = ()
     watches_secrets: bool = True  # whether RBAC lets it watch all Secrets
 
@@ -67,8 +65,6 @@ AFFECTED_KINDS: Mapping[str, Sequence[Kind]] = {
     "template_account": parents(frozenset({Family.V1, Family.LEGACY})),
     "template_v2_account": parents(frozenset({Family.V2})),
     "tenants": (GLOBAL, LOCAL, *parents(EVERY)),
-    "confirm_data_deletion": (GLOBAL, LOCAL),
-    "leave_unconfirmed_data": (GLOBAL, LOCAL),
     "max_tenant_targets": (LOCAL,),
     "max_template_steps": (GLOBAL, LOCAL, *parents(EVERY)),
     "allow_chart_digest_mismatch": parents(EVERY - NATIVE),

@@ -9,7 +9,7 @@ from apis.kind import EVERY, NATIVE, Kind
 from apis.values import value_class
 from policy.account import Accounts, by_family
 from policy.chart_addresses import Network
-from policy.defaults import ACCOUNT_GRACE, MAX_TENANT_TARGETS, TEMPLATE_STEPS, WIDTH, WORKERS
+from policy.defaults import ACCOUNT_GRACE, MAX_TENANT_TARGETS, PERMIT_KEEP_FOR, TEMPLATE_STEPS, WIDTH, WORKERS
 from policy.platforms import NO_PRESET, Preset
 from policy.tenancy import TenantSource
 
@@ -29,12 +29,10 @@ class ControllerSettings:
     keeps: bool = True  # whether this process also reconciles Templates and Tenants
     account_grace: float = ACCOUNT_GRACE  # seconds that a deleted parent waits for a missing ServiceAccount
     tenants: TenantSource = TenantSource.COPYHOLD
-    confirm_data_deletion: bool = False
-    leave_unconfirmed_data: bool = False
     max_tenant_targets: int = MAX_TENANT_TARGETS
     memory_limit: int | None = None  # the container's, in bytes
     platform: Preset = NO_PRESET
-    permit_keep_for: str | None = ""  # for a permit template without `keepFor`; None if a command does not know it
+    permit_keep_for: str = PERMIT_KEEP_FOR  # for a permit template without `keepFor`
     helm: tuple[str, ...] = ()
     chart_addresses: tuple[Network, ...] = ()
     allow_chart_digest_mismatch: bool = False
@@ -109,4 +107,4 @@ DEFAULTS = ControllerSettings()
 
 def assumed_settings() -> ControllerSettings:
     """What a command assumes until it has read the controller's settings."""
-    return ControllerSettings(families=EVERY, permit_keep_for=None)
+    return ControllerSettings(families=EVERY)

@@ -147,6 +147,13 @@ class PermitTemplateSpec(Ruled):
             "FieldValueForbidden",
         ),
         Rule(
+            "self.resources.all(one, !has(one.policy.disposable) || !one.policy.disposable)",
+            "a permit template cannot use disposable, because a revocation never waits: remove it",
+            lambda self: not any(group.policy.disposable for group in self.resources),
+            ("resources",),
+            "FieldValueForbidden",
+        ),
+        Rule(
             "self.resources.all(one, !has(one.policy.restart) || !one.policy.restart)",
             "a permit template cannot use policy.restart, because the data of a permit never changes: remove it",
             lambda self: not any(group.policy.restart for group in self.resources),
@@ -217,7 +224,7 @@ class PermitTemplateSpec(Ruled):
     """The maximum duration of a permit."""
     keep_for: Length | None = None
     """How long a permit is kept for auditing after it ends or is denied. Defaults to the controller's
-    `--permit-keep-for`. Without either, it is deleted at once, or after a day if it was denied."""
+    `--permit-keep-for`. That is 90 days unless an administrator has changed it. With `0s`, it is deleted at once."""
     fail_safe: bool | None = None
     """If true, Kubernetes deletes a permit's targets 30 seconds after its end, even if Copyhold does not run. A Job that starts
     no Pod owns them. The targets must be namespaced, protected, and created by the permit."""

@@ -42,6 +42,13 @@ class ResourcePolicy(Ruled):
             ("readyExpr",),
             "FieldValueForbidden",
         ),
+        Rule(
+            "!has(self.disposable) || !self.disposable || !has(self.confirmDeletion) || !self.confirmDeletion",
+            "disposable deletes without a confirmation, and confirmDeletion asks for one: remove one of them",
+            lambda self: not (self.disposable and self.confirm_deletion),
+            ("disposable",),
+            "FieldValueForbidden",
+        ),
     )
 
     creation: Creation = Creation.OWNER
@@ -61,8 +68,13 @@ class ResourcePolicy(Ruled):
     """What happens to a target that is no longer desired. `Remove`: a created target is deleted, and the fields of an adopted one
     are released. `Orphan`: the content is kept, and Copyhold's labels and annotations are removed."""
     confirm_deletion: Annotated[bool, Strict(), UNSTORED_DEFAULT] = False
-    """Makes every deletion of a target wait for a confirmation with the annotation `copyhold.dev/confirm-prune`, also when this
-    resource is deleted. It never blocks the deletion of a namespace. Defaults to false. A permit template cannot use it."""
+    """Makes every deletion of a target wait for a confirmation with the annotation `copyhold.dev/confirm-prune`. Without it, only
+    the deletion of data waits. A deleted resource leaves such targets behind, apart from roles and bindings. Defaults to false.
+    A permit template cannot use it."""
+    disposable: Annotated[bool, Strict(), UNSTORED_DEFAULT] = False
+    """Deletes the data of this group without a confirmation, such as a claim or a preview Namespace. The delete budget still
+    applies. It counts for a target once the group has rendered that target with it. Defaults to false. A permit template cannot
+    use it."""
     condition: Annotated[str, Field(max_length=4096)] | None = None
     """A CEL expression that can use `object` (the live target, or null) and `now`. The target is written only while it is true.
     For example, `object == null` creates the target and never updates it. If omitted, the target is always applied."""
@@ -71,8 +83,8 @@ class ResourcePolicy(Ruled):
     lists, keeps the other entries, and later removes only its own. A path consists of up to six field names."""
     recreate: Annotated[bool, Strict(), UNSTORED_DEFAULT] = False
     """Deletes a target and creates it again if a change concerns an immutable field. This applies only to objects that Copyhold
-    created, and only if the API server accepts the new object in a dry run. It never applies with `deletion: Orphan`. An object
-    that may contain data needs a confirmation with the annotation `copyhold.dev/confirm-prune`. Defaults to false.
+    created, and only if the API server accepts the new object in a dry run. It never applies with `deletion: Orphan`. Unless it
+    is `disposable`, data needs a confirmation with the annotation `copyhold.dev/confirm-prune`. Defaults to false.
     A binding whose `roleRef` changes is replaced without this field. The copy of a Secret needs no dry run."""
     wait: Annotated[bool, Strict(), UNSTORED_DEFAULT] = False
     """Reports Ready only while the targets are healthy, such as a Deployment whose Pods are available, or a Job that is
@@ -98,5 +110,6 @@ class ResourcePolicy(Ruled):
             ready_expr=self.ready_expr,
             rollout=self.rollout,
             confirm_deletion=self.confirm_deletion,
+            disposable=self.disposable,
             restart=self.restart,
         )

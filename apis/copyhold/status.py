@@ -61,7 +61,9 @@ class AppliedPolicy(Ruled):
     rollout: str | None = None
     """`Immediate` if the target does not wait for waves."""
     confirm_deletion: bool | None = None
-    """True if the deletion of the target needs a confirmation."""
+    """True if the group asks for a confirmation of each deletion."""
+    disposable: bool | None = None
+    """True if the target is deleted without a confirmation, even if it is data."""
 
 
 class ItemStatus(Ruled):

@@ -210,7 +210,8 @@ spec:
                 maxLength: 32
               keepFor:
                 description: How long a permit is kept for auditing after it ends or is denied. Defaults to the controller's
-                  `--permit-keep-for`. Without either, it is deleted at once, or after a day if it was denied.
+                  `--permit-keep-for`. That is 90 days unless an administrator has changed it. With `0s`, it is deleted at
+                  once.
                 type: string
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
@@ -409,9 +410,14 @@ spec:
                           - Orphan
                           default: Remove
                         confirmDeletion:
-                          description: Makes every deletion of a target wait for a confirmation with the annotation `copyhold.dev/confirm-prune`,
-                            also when this resource is deleted. It never blocks the deletion of a namespace. Defaults to false.
-                            A permit template cannot use it.
+                          description: Makes every deletion of a target wait for a confirmation with the annotation `copyhold.dev/confirm-prune`.
+                            Without it, only the deletion of data waits. A deleted resource leaves such targets behind, apart
+                            from roles and bindings. Defaults to false. A permit template cannot use it.
+                          type: boolean
+                        disposable:
+                          description: Deletes the data of this group without a confirmation, such as a claim or a preview
+                            Namespace. The delete budget still applies. It counts for a target once the group has rendered
+                            that target with it. Defaults to false. A permit template cannot use it.
                           type: boolean
                         condition:
                           description: A CEL expression that can use `object` (the live target, or null) and `now`. The target
@@ -432,7 +438,7 @@ spec:
                         recreate:
                           description: 'Deletes a target and creates it again if a change concerns an immutable field. This
                             applies only to objects that Copyhold created, and only if the API server accepts the new object
-                            in a dry run. It never applies with `deletion: Orphan`. An object that may contain data needs
+                            in a dry run. It never applies with `deletion: Orphan`. Unless it is `disposable`, data needs
                             a confirmation with the annotation `copyhold.dev/confirm-prune`. Defaults to false. A binding
                             whose `roleRef` changes is replaced without this field. The copy of a Secret needs no dry run.'
                           type: boolean
@@ -474,6 +480,11 @@ spec:
                           true'
                         reason: FieldValueForbidden
                         rule: '!has(self.readyExpr) || !has(self.restart) || !self.restart'
+                      - fieldPath: .disposable
+                        message: 'disposable deletes without a confirmation, and confirmDeletion asks for one: remove one
+                          of them'
+                        reason: FieldValueForbidden
+                        rule: '!has(self.disposable) || !self.disposable || !has(self.confirmDeletion) || !self.confirmDeletion'
                     namespaceSelector:
                       description: Restricts the group to the namespaces in the scope that match this selector. Defaults to
                         all of them.
@@ -1138,6 +1149,10 @@ spec:
                 deletion: Orphan'
               reason: FieldValueForbidden
               rule: self.resources.all(one, !has(one.policy.confirmDeletion) || !one.policy.confirmDeletion)
+            - fieldPath: .resources
+              message: 'a permit template cannot use disposable, because a revocation never waits: remove it'
+              reason: FieldValueForbidden
+              rule: self.resources.all(one, !has(one.policy.disposable) || !one.policy.disposable)
             - fieldPath: .resources
               message: 'a permit template cannot use policy.restart, because the data of a permit never changes: remove it'
               reason: FieldValueForbidden

@@ -17,12 +17,10 @@ from manager.cli.apply.commands import apply, copy, delete, reconcile
 from manager.cli.common import (
     FILE,
     Commands,
-    confirm_data_option,
     context_option,
     default_account_option,
     failing_plainly,
     in_loop,
-    leave_data_option,
     namespace_option,
     say_warning,
     timeout_option,
@@ -167,8 +165,6 @@ def crds(groups: tuple[str, ...]) -> int:
 @template_steps_option
 @default_account_option
 @namespace_option
-@confirm_data_option
-@leave_data_option
 @failing_plainly
 @with_settings()
 def up(**given: Any) -> int:

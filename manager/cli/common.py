@@ -101,18 +101,6 @@ allowed_accounts_option = click.option(
     multiple=True,
     help="Allow parents to use this ServiceAccount of kube-system or of the controller's namespace. Can be repeated.",
 )
-confirm_data_option = click.option(
-    "--confirm-data-deletion/--no-confirm-data-deletion",
-    cls=ControllerOption,
-    is_flag=True,
-    help="TenantResources and GlobalTenantResources delete data only after a confirmation, as with policy.confirmDeletion.",
-)
-leave_data_option = click.option(
-    "--leave-unconfirmed-data/--no-leave-unconfirmed-data",
-    cls=ControllerOption,
-    is_flag=True,
-    help="A deleted TenantResource or GlobalTenantResource waits for no confirmation, and leaves those targets behind, unlocked.",
-)
 tenant_targets_option = click.option(
     "--max-tenant-targets",
     cls=ControllerOption,

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from manager.cli.common import Progress, confirm_data_option, failing_plainly, in_loop, leave_data_option, plain, say
+from manager.cli.common import Progress, failing_plainly, in_loop, plain, say
 from manager.cli.help_sections import Sectioned
 from manager.cli.plan_sources import PlanSources, looking, source_options
 from policy.kube.deep_json import expanded
@@ -29,8 +29,6 @@ LONGEST = 80
 @click.command(cls=Sectioned)
 @click.option("-n", "place", default="", metavar="NAMESPACE", help="The namespace of the object, and the default for the files.")
 @source_options
-@confirm_data_option
-@leave_data_option
 @click.option(
     "-o", "--output", type=click.Choice(["text", "json", "yaml"]), default="text", show_default=True, help="The output format."
 )

@@ -16,10 +16,8 @@ from manager.cli.apply.options import verbose_option
 from manager.cli.common import (
     Progress,
     Strict,
-    confirm_data_option,
     failing_plainly,
     in_loop,
-    leave_data_option,
     put,
     say,
 )
@@ -41,8 +39,6 @@ class Planned(NamedTuple):
 @source_options
 @files_namespace_option
 @validate_option
-@confirm_data_option
-@leave_data_option
 @click.option(
     "--delete",
     "deleted",

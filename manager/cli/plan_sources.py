@@ -194,7 +194,7 @@ async def _planner(
     else:
         listed = ListedTargets(cluster)
         reader, schemas = Overlay(cluster, folder, listed), Schemas(cluster.get_raw, fallback=Schemas(openapi(folder)))
-        preview = no_preview if view.render_only else DryRun(cluster, settings, listed=listed)
+        preview = no_preview if view.render_only else DryRun(cluster, listed=listed)
         capabilities = CapabilityReader(cluster)
         renderings = RenderingStore(cluster, settings.namespace)
         if found:

@@ -14,7 +14,6 @@ import click
 from apis.problems import Invalid
 from manager.cli.common import (
     allowed_accounts_option,
-    confirm_data_option,
     console_url,
     context_option,
     default_account_option,
@@ -22,7 +21,6 @@ from manager.cli.common import (
     in_loop,
     in_pod,
     kubeconfig_option,
-    leave_data_option,
     namespace_option,
     tenant_targets_option,
 )
@@ -40,7 +38,7 @@ from manager.cli.family_options import (
 )
 from manager.cli.platform_options import chosen_preset, platform_option, trusted_roles_option
 from manager.cli.settings_flags import with_settings
-from policy.defaults import ACCOUNT_GRACE, WIDTH, WORKERS
+from policy.defaults import ACCOUNT_GRACE, PERMIT_KEEP_FOR, WIDTH, WORKERS
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -83,13 +81,13 @@ def _impersonation(_context: click.Context, _param: click.Parameter, entries: tu
 
 
 def _retention(context: click.Context, param: click.Parameter, text: str) -> str:
-    """Accept a value of `keepFor`, or an empty string for none."""
+    """Accept a value of `keepFor`, or an empty string for the default."""
     from apis.copyhold.duration import validate_extended
 
     if len(text) > 32:
         raise click.BadParameter("write a duration of at most 32 characters, such as 90d", context, param)
     try:
-        return text and validate_extended(text)
+        return validate_extended(text or PERMIT_KEEP_FOR)
     except ValueError as error:
         raise click.BadParameter(f"{text!r} is not a duration such as 90d, 12w or 48h", context, param) from error
 
@@ -138,8 +136,6 @@ def _address() -> str:
     " The flag grants nothing: commands and messages use it. Can be repeated. Default: no limit is known.",
 )
 @namespace_option
-@confirm_data_option
-@leave_data_option
 @click.option(
     "--listen",
     "--health-probe-bind-address",
@@ -214,10 +210,11 @@ def _address() -> str:
 )
 @click.option(
     "--permit-keep-for",
-    default="",
+    default=PERMIT_KEEP_FOR,
+    show_default=True,
     callback=_retention,
     metavar="DURATION",
-    help="How long an ended permit is kept if its template has no keepFor, such as 90d. Default: it is deleted at its end.",
+    help="How long an ended permit is kept if its template has no keepFor. With 0s, it is deleted at its end.",
 )
 @click.option("--single-replica", is_flag=True, help="Do not use Leases. No other Copyhold controller may run on the cluster.")
 @_lease_option("lease-duration", "35s", "How long the other replicas wait before they take over from a failed replica.")

@@ -49,7 +49,13 @@ KEEP, KEEP_PARENTS, REMOVE, HAND_OVER = "keep", "keep-parents", "remove", "hand-
     flag_value=KEEP,
     help="Delete all parents, and keep the targets without Copyhold's labels and annotations. No controller may run.",
 )
-@click.option("--remove", "mode", flag_value=REMOVE, help="Delete all parents, and let the running controller prune the targets.")
+@click.option(
+    "--remove",
+    "mode",
+    flag_value=REMOVE,
+    help="Delete all parents, and let the running controller prune the targets. Data stays, unless it is disposable. Retained"
+    " permits are first exported to a file in the working directory.",
+)
 @click.option(
     "--hand-over",
     "mode",
@@ -80,7 +86,8 @@ KEEP, KEEP_PARENTS, REMOVE, HAND_OVER = "keep", "keep-parents", "remove", "hand-
     "--hook-job",
     metavar="NAME",
     help="For the chart's hook: the Job that runs this command. The command deletes the Job's ClusterRoleBinding. It"
-    " uninstalls nothing if the Job is older than the installation, or if Argo CD deletes the Application without cascade.",
+    " exports permits to ConfigMaps. It uninstalls nothing if the Job is older than the installation, or if Argo CD deletes the"
+    " Application without cascade.",
 )
 @click.option("--force", is_flag=True, help="Except with --remove: continue although a controller seems to run.")
 @timeout_option(600, "How long to wait for the controller to prune the targets (--remove) or to stop (--stop).")
@@ -139,7 +146,7 @@ def uninstall(
                 click.echo("nothing changed: Argo CD deletes the Application without cascade, so Copyhold stays installed")
                 return 0
             home = namespace if is_given or hook_job else await installed_namespace(cluster) or namespace
-            run = _Uninstall(cluster, mode, home, families, deployment, timeout, clock, keep_permits, yes)
+            run = _Uninstall(cluster, mode, home, families, deployment, timeout, clock, keep_permits, yes, bool(hook_job))
             if crds:
                 await check_crds_unused(cluster)
             if deployment is not None and mode != REMOVE:
@@ -181,6 +188,7 @@ class _Uninstall:
     now: Callable[[], datetime]
     keep_permits: bool
     yes: bool
+    is_hook: bool = False
     announced: set[str] = field(default_factory=set)  # the UIDs of the permits that a warning has named
 
     @property
@@ -232,6 +240,23 @@ class _Uninstall:
         say("copyhold: nothing was deleted or revoked, because the uninstall could not finish")
         return True
 
+    async def export_retained_permits(self) -> None:
+        """Save the permits that outlast their deletion, and then let them be deleted."""
+        from manager.client.install import retained
+        from manager.client.install.uninstall import drop_parent, every, is_retained
+        from policy.plan.messages.failures import counted
+
+        if not (permits := await every(self.cluster, is_retained)):
+            return
+        lines = await retained.export_lines(self.cluster, self.namespace, permits)
+        if self.is_hook:
+            place = await retained.save_config_maps(self.cluster, self.namespace, lines, self.now())
+        else:
+            place = retained.save_file(lines, self.now())
+        click.echo(f"exported: {counted(len(permits), 'retained permit')} and the public keys, to {place}")
+        for permit in permits:
+            await drop_parent(self.cluster, permit)
+
     async def keep_parents(self) -> int:
         from manager.client.install.detach import detach
         from manager.client.install.release import whoami
@@ -260,7 +285,8 @@ class _Uninstall:
         count, permits = len(found), sum(parent.traits.temporary for parent in found)
         what = f"{'remove' if prune else 'release'} all targets of {count} parents and delete the parents"
         trails = "1 permit with its audit trail" if permits == 1 else f"{permits} permits with their audit trails"
-        if not await self.confirm(f"{what}, among them {trails}" if permits else what):
+        exported = "; retained permits are exported first" if prune else ""
+        if not await self.confirm(f"{what}, among them {trails}{exported}" if permits else what):
             return 2
         administrator = await whoami(cluster)
         if prune:
@@ -270,6 +296,7 @@ class _Uninstall:
                 failures = await steps.remove(cluster, only, tell, say, self.timeout)
             if _print_uninstall_failures(failures):
                 return 1
+            await self.export_retained_permits()
             await self.stop()
         if await self.access_remains():
             return 1

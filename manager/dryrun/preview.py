@@ -57,7 +57,6 @@ from policy.plan.writing.write_options import (
     rebuilt_entries,
     without,
 )
-from policy.settings import DEFAULTS, ControllerSettings
 from policy.ssa.agreement import disputed
 from policy.ssa.entries import entries_of, entries_patch, with_entries
 from policy.ssa.fields import step
@@ -134,9 +133,8 @@ async def no_preview(decision: Decision, owner: Owner) -> Preview:
 class DryRun:
     """Previews with a server-side dry run, as the parent's ServiceAccount."""
 
-    def __init__(self, cluster: Cluster, settings: ControllerSettings = DEFAULTS, *, listed: ListedTargets | None = None) -> None:
+    def __init__(self, cluster: Cluster, *, listed: ListedTargets | None = None) -> None:
         self._listed = listed
-        self._settings = settings
         self._cluster = cluster
         self._denials = Denials()
         self._may_review = True
@@ -259,7 +257,7 @@ class DryRun:
         Raises otherwise.
         """
         if recreates(decision, owner, problem):
-            await check_recreate(self._cluster, owner, decision, problem, self._settings)
+            await check_recreate(self._cluster, owner, decision, problem)
             return replace(_simulate(decision, owner, before), recreated=True)
         if not take_leftovers_patch(decision, owner, before, leftovers(decision, problem)):
             raise with_remedy(decision, owner, problem)

@@ -148,10 +148,12 @@ class _Converter:
         return None
 
     def _policy(self, block: Block) -> Manifest:
-        if block.policy is not None:
-            return block.policy
-        adopt, force, keeps = self._spec.settings.adopt, self._spec.settings.force, not self._spec.pruning_on_delete
-        return non_empty(creation=adopt and "Merge", force=force, deletion=keeps and "Orphan") | {"protect": not adopt}
+        """Capsule deletes data without a confirmation, so a group that prunes is disposable."""
+        policy = block.policy
+        if policy is None:
+            adopt, force, keeps = self._spec.settings.adopt, self._spec.settings.force, not self._spec.pruning_on_delete
+            policy = non_empty(creation=adopt and "Merge", force=force, deletion=keeps and "Orphan") | {"protect": not adopt}
+        return policy if policy.get("deletion") == "Orphan" else policy | {"disposable": True}
 
     def _groups(self, block: Block, place: str) -> Iterator[Manifest]:
         """One group for the raw items and copies of a block, one for copies from all namespaces, and one for each generator."""

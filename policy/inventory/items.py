@@ -86,6 +86,8 @@ def _item(record: Record, limit: int) -> Manifest:
     } | ({"rollout": str(policy.rollout)} if policy.rollout is Pace.IMMEDIATE else {})
     if policy.confirm_deletion:
         item["status"]["policy"]["confirmDeletion"] = True
+    if policy.disposable:
+        item["status"]["policy"]["disposable"] = True
     if policy.until:
         item["status"]["policy"]["until"] = policy.until
     return item | {"change": encode_change(record.change)} if record.change else item
@@ -96,14 +98,14 @@ def _record_of(item: Manifest) -> Record:
     text = item.get
     policy = status["policy"]
     immediate = policy.get("rollout") == Pace.IMMEDIATE
-    confirms = policy.get("confirmDeletion", False)
+    choices = immediate, policy.get("confirmDeletion", False), policy.get("disposable", False)
     record = Record(
         ref=Ref(*map(intern, (text("group", ""), text("version", ""), item["kind"], text("namespace", ""), item["name"]))),
         resource=intern(text("resource", "")),
         cluster_scoped=status.get("clusterScoped", False),
         unit=intern(text("unit", "")),
         tenant=intern(text("tenant", "")),
-        policy=shared_policy(policy["creation"], policy["protect"], policy["force"], policy["deletion"], immediate, confirms),
+        policy=shared_policy(policy["creation"], policy["protect"], policy["force"], policy["deletion"], *choices),
         account=intern(status.get("account", "")),
         uid=text("uid", ""),
         created=status.get("created", False),

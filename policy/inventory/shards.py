@@ -143,11 +143,13 @@ def _flags(record: Record) -> int:
         | record.templated << 10
         | record.selected << 11
         | record.delayed << 12
+        | policy.disposable << 13
     )
 
 
 def _policy(creation: str, deletion: str, flags: int) -> Policy:
-    return shared_policy(creation, bool(flags & 16), bool(flags & 32), deletion, bool(flags & 64), bool(flags & 128))
+    choices = bool(flags & 64), bool(flags & 128), bool(flags & 8192)
+    return shared_policy(creation, bool(flags & 16), bool(flags & 32), deletion, *choices)
 
 
 def _records(body: Manifest) -> list[Record]:

@@ -53,10 +53,14 @@ def with_until(record: Record, until: str) -> Record:
 
 
 @cache
-def shared_policy(creation: str, protect: bool, force: bool, deletion: str, immediate: bool, confirms: bool) -> Policy:
+def shared_policy(
+    creation: str, protect: bool, force: bool, deletion: str, immediate: bool, confirms: bool, disposable: bool
+) -> Policy:
     """A cached Policy, so that records share it. Their repeated strings are shared through `intern`."""
     pace = Pace.IMMEDIATE if immediate else Pace.WAVES
-    return Policy(Creation(creation), protect, force, Deletion(deletion), rollout=pace, confirm_deletion=confirms)
+    return Policy(
+        Creation(creation), protect, force, Deletion(deletion), rollout=pace, confirm_deletion=confirms, disposable=disposable
+    )
 
 
 def non_empty(**values: str | bool) -> Manifest:

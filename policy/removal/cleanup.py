@@ -91,7 +91,7 @@ def cleanup_of(manifest: Manifest, dead: Collection[str], living: Collection[str
 
 
 def _deletion_of(key: Key, live: Live) -> Cleanup:
-    """No object proves that its data may be deleted: a change to Orphan and --confirm-data-deletion count without an apply.
+    """No object proves that its data may be deleted: a change to Orphan counts without an apply, and data needs a confirmation.
 
     Template instances have neither, but their Namespaces and CRDs may contain the targets of other parents.
     """

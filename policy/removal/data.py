@@ -57,7 +57,7 @@ def _why_unconfirmed(item: Item, record: Record, evidence: Evidence) -> str:
         return ""
     return (
         evidence.settings.why_needs_confirmation(record, evidence.now)
-        or _why_inherited(item, evidence.parent)
+        or _why_inherited(item, evidence.parent, is_disposable=evidence.settings.is_disposable(record))
         or _why_reserved(record, evidence)
     )
 
@@ -76,13 +76,15 @@ def _why_reserved(record: Record, evidence: Evidence) -> str:
     return ""
 
 
-def _why_inherited(item: Item, parent: Parent) -> str:
+def _why_inherited(item: Item, parent: Parent, *, is_disposable: bool) -> str:
     """The past of an object because of which its deletion needs a confirmation, or ""."""
     live = item.live
     if live is None or not (has_data(item.record) or has_older_values(item.key, live)):
         return ""
     if live.orphaned:
-        return "it had deletion: Orphan or confirmDeletion in an earlier parent"
+        return "an earlier parent has kept it, or needed a confirmation to delete it"
+    if is_disposable:
+        return ""
     is_collected = parent.deleting and live.controller == parent.uid  # Kubernetes deletes it with its owner
     return "it was taken over, so its data may be older than this parent" if was_taken(item) and not is_collected else ""
 

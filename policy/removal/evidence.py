@@ -15,7 +15,6 @@ from policy.plan.subjects import Person, Replacements
 from policy.record_index import RecordIndex
 from policy.removal.confirm_settings import ConfirmSettings
 from policy.removal.containers import Content
-from policy.settings import ControllerSettings
 from policy.tenancy import Tenancy
 
 
@@ -91,7 +90,7 @@ class Evidence:
     @property
     def leaves_data(self) -> bool:
         """Whether the parent is deleted, and must not wait for a user."""
-        return leaves_data(self.parent, self.settings.controller)
+        return leaves_data(self.parent)
 
     @cached_property
     def unfinished(self) -> Mapping[str, Sequence[tuple[Record, PendingChange]]]:
@@ -103,6 +102,6 @@ class Evidence:
         return found
 
 
-def leaves_data(parent: Parent, settings: ControllerSettings) -> bool:
-    """Whether `--leave-unconfirmed-data` applies to a parent now."""
-    return parent.deleting and settings.leave_unconfirmed_data and parent.traits.has_groups
+def leaves_data(parent: Parent) -> bool:
+    """Whether a parent is deleted, and leaves its unconfirmed data behind. An owner of the library waits instead."""
+    return parent.deleting and parent.traits.confirms_data

@@ -386,5 +386,5 @@ def _policy_digest(policy: Policy) -> str:
 
 def _stated_fields(policy: Policy) -> dict[str, object]:
     """The fields that a rollout distributes. The status stores digests of them, so a further field would restart it."""
-    not_in_waves = ("until", "confirm_deletion", "restart")
+    not_in_waves = ("until", "confirm_deletion", "disposable", "restart")
     return {field.name: getattr(policy, field.name) for field in fields(policy) if field.name not in not_in_waves}

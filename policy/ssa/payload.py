@@ -166,8 +166,13 @@ class Desired:
 
     @property
     def generated(self) -> bool:
-        """`Record.generated`."""
-        return is_generated(self.key, has_condition=self.policy.condition is not None)
+        """`Record.generated`. The copy of a Secret has only the values of its source."""
+        return is_generated(self.key, has_condition=self.policy.condition is not None) and not self.is_secret_copy
+
+    @property
+    def is_secret_copy(self) -> bool:
+        """Whether the target is a copy of a Secret."""
+        return self.is_copy and self.key[:2] == ("", "Secret")
 
     @property
     def basis(self) -> str:

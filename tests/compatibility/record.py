@@ -13,10 +13,9 @@ from tempfile import TemporaryDirectory
 from tests.compatibility import surface
 from tests.compatibility.access.record import record_access
 from tests.compatibility.changes.record import record_changes
-from tests.compatibility.confirmations.record import record_confirmations
 from tests.compatibility.features.record import record_features
 from tests.compatibility.generated.record import record_generated
-from tests.compatibility.installation.record import PRODUCTION, record_installation
+from tests.compatibility.installation.record import record_installation
 from tests.compatibility.outputs.commands import json_keys
 from tests.compatibility.record_data import record_data
 from tests.compatibility.recordings import HERE, ROOT, numbers
@@ -54,9 +53,7 @@ def main(version: str) -> None:
         record_changes(folder / "changes.tar.xz")
         record_access(folder / "access.tar.xz")
         record_roles(folder / "roles.tar.xz")
-        record_confirmations(folder / "confirmations.tar.xz")
-        record_installation(folder / "installation.tar.xz", *PRODUCTION)
-        record_installation(folder / "unguarded.tar.xz")
+        record_installation(folder / "installation.tar.xz")
         record_generated(folder / "generated.tar.xz")
         shutil.copytree(folder, target)
 

@@ -20,15 +20,15 @@ def numbers(version: str) -> list[int]:
 RELEASES = sorted((HERE / "releases").iterdir(), key=lambda folder: numbers(folder.name))
 
 
-def each_release(file: str, *, since: str = "0.1.0", slow: bool = False) -> pytest.MarkDecorator:
-    """Run a test for each release from `since` on, with the path of its file as the parameter `recording`.
+def each_release(file: str, *, since: str = "0.1.0", until: str = "", slow: bool = False) -> pytest.MarkDecorator:
+    """Run a test for each release from `since` on, or up to `until`, with the path of its file as the parameter `recording`.
 
     A `slow` test runs for the newest release in `make test`, and for the others in `make e2e`.
     """
     cases = [
         pytest.param(each / file, id=each.name, marks=[pytest.mark.e2e] if slow and each != RELEASES[-1] else [])
         for each in RELEASES
-        if numbers(each.name) >= numbers(since)
+        if numbers(since) <= numbers(each.name) <= numbers(until or each.name)
     ]
     return pytest.mark.parametrize("recording", cases, scope="module")
 

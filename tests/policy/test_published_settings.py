@@ -20,7 +20,6 @@ ENTRY = {
     "templateAccount": None,
     "templateV2Account": None,
     "tenants": "copyhold",
-    "confirmDataDeletion": False,
     "maxTenantTargets": 10,
     "maxTemplateSteps": 10,
     "allowChartDigestMismatch": False,
@@ -50,9 +49,9 @@ def test_an_invalid_value_is_named(field: str, value: object) -> None:
 
 def test_each_setting_comes_from_the_controller_of_its_kinds() -> None:
     templates = controller(kinds=["templateinstances.templates.stakater.com"], templateAccount=ACCOUNT)
-    combined = combine([templates, controller(confirmDataDeletion=True)])
+    combined = combine([templates, controller(maxTenantTargets=7)])
     assert combined.values["template_account"] == Identity("platform", "writer")
-    assert combined.values["confirm_data_deletion"]
+    assert combined.values["max_tenant_targets"] == 7
     assert combined.values["families"] == NATIVE | {Family.V1}
     assert not combined.disputed
 

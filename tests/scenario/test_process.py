@@ -12,7 +12,6 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 from manager.telemetry.metrics import CONTENT_TYPE
-from tests.scenario.removal.manifests import ORPHAN, claim
 from tests.support.api import Manifest, eventually, ref
 from tests.support.exchange import Broken
 from tests.support.process import Place, Replica, failed_start, install, lasts
@@ -316,20 +315,3 @@ def test_targets_stay_protected_while_no_replica_runs(place: Place, lone: Replic
     assert place.api.get(target).expect(200).body["metadata"]["resourceVersion"] == target["metadata"]["resourceVersion"]
     place.alive(1)
     place.remove(parent)
-
-
-@pytest.mark.soak
-def test_confirm_data_deletion_keeps_the_claim_of_a_deleted_parent(place: Place) -> None:
-    place.end()
-    place.replica("--confirm-data-deletion").ready()
-    tenant = place.tenant()
-    data = claim(namespace=place.namespace(tenant))
-    parent = place.parent(tenant, group(claim()))
-    eventually(lambda: place.api.get(data).expect(200))
-    place.drop(parent)
-    eventually(lambda: "--confirm-data-deletion" in str(place.api.get(parent).body))
-    assert "deletionTimestamp" not in place.api.get(data).expect(200).body["metadata"]
-
-    place.edit(parent, group(claim(), policy=ORPHAN))
-    place.gone(parent)
-    place.end()

@@ -6,7 +6,6 @@ from policy.record_index import RecordIndex
 from policy.removal.confirm_settings import ConfirmSettings
 from policy.removal.evidence import NO_APPLIES, Applies, Evidence, InventoryView, References
 from policy.removal.gates import GATES, judge
-from policy.settings import DEFAULTS
 from tests.support.build import OWNER, parent
 from tests.support.policy.tenancy import WORLD
 from tests.support.pruning import NOW
@@ -20,7 +19,7 @@ def evidence(claims=(), contents=(), **fields):
     return Evidence(
         inventory=inventory,
         applies=applies,
-        settings=ConfirmSettings(inventory.parent, DEFAULTS),
+        settings=ConfirmSettings(inventory.parent),
         claims=defaultdict(tuple, claims),
         contents=defaultdict(tuple, contents),
         references=defaultdict(lambda: References(set(), frozenset(), None)),

@@ -23,7 +23,6 @@ from manager.dryrun.folder import Folder
 from manager.dryrun.manifests import Found
 from policy.apply.grants import Objects, gained, grants_of
 from policy.apply.progress import Outcome, State
-from policy.permits.revocation.retention import retention_warnings
 from policy.rbac.needs import RoleScope
 
 Review = Callable[[Forecast], Awaitable[Sequence[str]]]
@@ -61,7 +60,7 @@ async def apply_objects(
             final = await final_roles(planner, change.parents, RoleScope(options.scope), change.forecast)
         reviewed = await review(change.forecast) if review else ()
     _show_change(change, final, verbose=options.verbose)
-    warn([*retention_warnings(change.parents, session.planner.settings.permit_keep_for), *waiting, *reviewed])
+    warn([*waiting, *reviewed])
     if accepted is None and change.roles.wanted:
         for parent in (report.parent for report in change.forecast.unknown if report.parent.namespace):
             users = f"every user who can run Pods in namespace {parent.namespace} can use them"

@@ -70,7 +70,7 @@ class PendingDryRun(DryRun):
     """Computes the preview itself if the server refuses it to one of the `pending` ServiceAccounts."""
 
     def __init__(self, cluster: Cluster, planner: Planner, files: Folder, pending: Collection[str]) -> None:
-        super().__init__(cluster, planner.settings, listed=planner.listed)
+        super().__init__(cluster, listed=planner.listed)
         self._reader = planner.reader
         self._pending = pending
         self._validated = Validating(files, self._simulated)

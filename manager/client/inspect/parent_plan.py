@@ -41,7 +41,6 @@ from policy.plan.messages.hints import source_hints
 from policy.plan.messages.platform_namespaces import platform_warnings
 from policy.plan.ownership.takeovers import describe_notes
 from policy.plan.producers.departure import departures
-from policy.removal.data_warnings import data_warnings
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.workloads import planned_interval_warnings
 from policy.stakater.frozen import left_by_template_operator
@@ -150,11 +149,12 @@ class ParentPlan:
         self._notes += [
             f"{item.key} is overridden by {each.title}" for item in overridden for each in item.overrides if each.active
         ]
-        report = await self._previewed(prediction, PlanState.PLANNED, budgeted(proposal, parent, records, self._request))
+        has_left = departures(parent.intent(), prediction.plan_ctx.tenancy, prediction.plan_ctx.reserved)
+        limited = budgeted(proposal, parent, records, self._request, has_left)
+        report = await self._previewed(prediction, PlanState.PLANNED, limited)
         takeovers = describe_notes({target.decision.key: target.note for target in report.targets if target.note})
-        unguarded = () if self._planner.settings.confirm_data_deletion else data_warnings(proposal.plan)
         unreserved = platform_warnings(parent.intent(), prediction.plan_ctx.tenancy, proposal.selection.units)
-        report = replace(report, warnings=(*report.warnings, *takeovers, *unguarded, *unreserved))
+        report = replace(report, warnings=(*report.warnings, *takeovers, *unreserved))
 
         intent = parent.intent()
         if intent.rollout is None:

@@ -1,8 +1,8 @@
 """Uninstalls Copyhold, including its finalizers, labels, annotations and policies. If interrupted, it can be run again.
 
     --remove   0. refuse if a parent is known to outlast its deletion (`obstacles.py`)
-               1. delete all parents, and wait until the running controller has pruned their targets and removed the finalizers
-                  and then, with --stop, scale the controller's Deployment to zero
+               1. delete all parents, and wait until the running controller has pruned their targets and removed the finalizers;
+                  export the retained permits (`retained.py`), and delete them; with --stop, scale the Deployment to zero
     --keep     0. with --stop, scale the controller's Deployment to zero; end the permits (`permits.py`)
                1. for each parent: unlabel its targets, delete it, remove its finalizer, and delete its TargetRecords
     both       2. remove leftover labels and annotations, orphaned TargetRecords, admission policies and, if requested, CRDs
@@ -40,7 +40,6 @@ from manager.reconcile.storage.leftovers import is_of_library
 from manager.reconcile.storage.recover import recover
 from manager.stakater.cleanup import unhold
 from manager.stakater.handover import hand_over
-from policy.kube.timestamps import format_time
 from policy.permits.phases.manager_steps import kept_after_deletion
 from policy.permits.phases.schedule import is_finished
 from policy.plan.deletion import ORPHANING
@@ -55,12 +54,6 @@ STALL_TIMEOUT = 15.0
 
 MAX_CONCURRENT_RELEASES = 16
 """The number of targets that are unlocked concurrently."""
-
-RETENTION_REMEDY = (
-    "save the permits with `copyhold permit export -A >> permits.jsonl`, "
-    "and then run `copyhold uninstall --keep --stop copyhold`, which deletes the permits and their audit trails; "
-    "with Helm, repeat the uninstall after that"
-)
 
 OWNING = frozenset({Family.V1, Family.LEGACY})
 """The API groups whose instances own their targets through owner references.
@@ -176,33 +169,25 @@ async def _delete(cluster: ApiCluster, parent: Parent, *, orphan: bool = False) 
 
 
 async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, seconds: float) -> list[UninstallFailure]:
-    """Delete all parents, and wait up to `seconds` until the controller has finalized them. Returns those that remain."""
+    """Delete all parents, and wait up to `seconds` until only retained permits are left. Returns the others that remain."""
     found = await every(cluster, only)
     for parent in found:
         if not parent.deleting:
             await _delete(cluster, parent)
     started = changed = monotonic()
     left, warned = found, False
-    announced: set[str] = set()
     while left:
         tell(f"{len(left)} parents left; the first is {left[0]}")
         await asyncio.sleep(POLL_INTERVAL)
         now, before = monotonic(), {parent.uid: parent.resource_version for parent in left}
-        left = [parent for parent in await every(cluster, only) if parent.uid in before]
+        left = [parent for parent in await every(cluster, only) if parent.uid in before and not is_retained(parent)]
         if {parent.uid: parent.resource_version for parent in left} != before:
             changed, warned = now, False
 
-        requests = {f"{parent}: {request}" for parent in left if (request := confirmation_request(parent))}
-        for request in sorted(requests - announced):
-            warn(request)
-        announced |= requests
-
-        # A request can end by itself, when another parent removes the contents of a Namespace.
-        stalled = now - changed > STALL_TIMEOUT
-        needs_user = all(_retained_until(parent) or (stalled and confirmation_request(parent)) for parent in left)
-        if left and (now - started > seconds or needs_user):
-            return [UninstallFailure(str(parent), _stuck_problem(parent)) for parent in left]
-        if left and stalled and not warned:
+        if left and now - started > seconds:
+            remedy = "check that the controller runs, and run this command again"
+            return [UninstallFailure(str(parent), Unavailable(f"still exists: {_state(parent)}; {remedy}")) for parent in left]
+        if left and now - changed > STALL_TIMEOUT and not warned:
             warned = True
             warn(
                 f"nothing has happened for {STALL_TIMEOUT:g} s: the controller must run to finalize the parents; "
@@ -211,29 +196,13 @@ async def remove(cluster: ApiCluster, only: Only, tell: Tell, warn: Tell, second
     return []
 
 
-def _retained_until(parent: Parent) -> str:
-    """The time until which the controller retains an ended permit. Empty for every other parent."""
+def is_retained(parent: Parent) -> bool:
+    """Whether this is a deleted permit that has revoked its access, and stays for its `keepFor`."""
+    if not (parent.traits.temporary and parent.deleting and is_finished(parent.status)):
+        return False
     now = datetime.now(UTC)
-    until = kept_after_deletion(parent.object, now) if parent.traits.temporary and is_finished(parent.status) else None
-    return format_time(until) if until is not None and until > now else ""
-
-
-def confirmation_request(parent: Parent) -> str:
-    """The message with which a deleted parent asks for a confirmation, or ""."""
-    for condition in parent.status.get("conditions") or ():
-        is_current = condition.get("observedGeneration") == parent.generation
-        if is_current and (condition.get("type"), condition.get("status")) == (Reason.PRUNE_BLOCKED, "True"):
-            return str(condition.get("message", ""))
-    return ""
-
-
-def _stuck_problem(parent: Parent) -> Problem:
-    if request := confirmation_request(parent):
-        remedy = "confirm it and run this command again, or keep the targets with `copyhold uninstall --keep --stop copyhold`"
-        return Blocked(Reason.CONFIRMATION_PENDING, f"a deletion needs a confirmation: {remedy}; the parent reports: {request}")
-    if until := _retained_until(parent):
-        return Blocked(Reason.WAITING, f"its access is revoked, but its keepFor retains it until {until}: {RETENTION_REMEDY}")
-    return Unavailable(f"still exists: {_state(parent)}; check that the controller runs, and run this command again")
+    until = kept_after_deletion(parent.object, now)
+    return until is not None and until > now
 
 
 def _state(parent: Parent) -> str:
@@ -255,7 +224,7 @@ async def keep(cluster: ApiCluster, administrator: Administrator, only: Only, te
         failed = await _unlock_targets(cluster, administrator, parent, left - {parent.uid})
         failures += failed
         if not failed:
-            await _drop_parent(cluster, parent)
+            await drop_parent(cluster, parent)
             left.discard(parent.uid)
     return failures
 
@@ -311,7 +280,7 @@ async def served_resource(cluster: ApiCluster, record: Record) -> Resource | Non
     return replace(served, verbs=resource.verbs)
 
 
-async def _drop_parent(cluster: ApiCluster, parent: Parent) -> None:
+async def drop_parent(cluster: ApiCluster, parent: Parent) -> None:
     """Delete a parent, remove its finalizer, and delete its TargetRecords. After an interruption, the sweep finds those.
 
     The deletion uses orphan propagation, so that a controller that still runs prunes nothing. Only a parent that owns its targets

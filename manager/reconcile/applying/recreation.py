@@ -38,7 +38,7 @@ def guard_batch(ctx: ReconcileContext, state: ParentState) -> RecreateGuard:
         if not is_current:
             raise Unavailable(f"{decision.key} is not recreated until the latest generation of {parent} is reconciled")
 
-    return RecreateGuard(check, plan_ctx.settings)
+    return RecreateGuard(check)
 
 
 async def check_contents(

@@ -22,7 +22,6 @@ from policy.plan.writing.rejections import leftovers, recreates, take_leftovers_
 from policy.plan.writing.write_options import (
     may_have_lost_entry,
 )
-from policy.settings import DEFAULTS, ControllerSettings
 from policy.ssa.payload import payload
 
 OBSTACLES = 2
@@ -34,7 +33,6 @@ class RecreateGuard:
     """The checks of `policy.recreate` that need more than the target. `check` raises a Problem if the target must stay."""
 
     check: Callable[[Owner, Decision], Awaitable[None]] | None = None
-    settings: ControllerSettings = DEFAULTS
 
 
 UNGUARDED = RecreateGuard()
@@ -86,15 +84,13 @@ async def _resolve_rejection(
 
     if guard.check is not None:
         await guard.check(owner, decision)
-    create = await check_recreate(cluster, owner, decision, problem, guard.settings)
+    create = await check_recreate(cluster, owner, decision, problem)
     if not await cluster.delete(resource, key.namespace, key.name, uid=live.uid, resource_version=live.version, actor=actor):
         raise Stale(f"{key} is being deleted, and is created again after that")
     return create
 
 
-async def check_recreate(
-    cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected, settings: ControllerSettings
-) -> Decision:
+async def check_recreate(cluster: Cluster, owner: Owner, decision: Decision, problem: Rejected) -> Decision:
     """Return the Create that replaces the live object. Raises if the server would refuse it, or if a confirmation is missing."""
     desired = decision.item.desired
     assert desired is not None  # noqa: S101 - only desired targets are applied
@@ -118,7 +114,7 @@ async def check_recreate(
         ) is not None
         if not may_be_limited_to_names or not await _may_create_by_name(cluster, owner, decision):
             raise
-    check_confirmed(decision, problem, live, settings)
+    check_confirmed(decision, owner, problem, live)
     return create
 
 

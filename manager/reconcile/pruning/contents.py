@@ -119,7 +119,7 @@ class OtherContents:
 
             # The other parent may not have recorded a change of its policy yet.
             orphans, unmatched = await match_orphans(plan_ctx, other, {record.key: record for _, record in inside}, self._now)
-            settings = ConfirmSettings(other, plan_ctx.settings)
+            settings = ConfirmSettings(other)
             for container, record in inside:
                 self._recorded.setdefault(record.key, set()).add(other.uid)
                 is_guarded = record.key in unmatched or bool(settings.why_needs_confirmation(record, self._now))

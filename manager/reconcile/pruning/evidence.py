@@ -49,7 +49,7 @@ async def gather(plan_ctx: PlanContext, plan: Plan, inventory: InventoryView, ap
         owner=plan.owner,
         now=now,
         tenancy=plan_ctx.tenancy,
-        settings=ConfirmSettings(parent, plan_ctx.settings),
+        settings=ConfirmSettings(parent),
         people={key: found.people for key, found in subjects.items() if found.only_people},
         blocks_namespace=parent.deleting and terminating(plan_ctx.tenancy.namespaces.get(parent.namespace)),
         claims={},

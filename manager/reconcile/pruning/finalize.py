@@ -72,7 +72,7 @@ def give_up_on_finalizers(ctx: ReconcileContext, state: ParentState) -> Result:
     A binding that still grants access to people keeps its record, so that the parent goes on reporting it.
     """
     result, since = Result(), state.retries.polling_since
-    if since is None or not leaves_data(state.parent, ctx.settings):
+    if since is None or not leaves_data(state.parent):
         return result
     deleted = parse_time(state.parent.object["metadata"]["deletionTimestamp"])
     waited = min(ctx.clock.monotonic() - since, (ctx.clock.now() - deleted).total_seconds())

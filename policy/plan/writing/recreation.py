@@ -12,7 +12,6 @@ from policy.kube.cluster_objects import belongs_to_cluster
 from policy.kube.contents import is_binding, is_stateless, keeps_claims
 from policy.plan.decision import Decision, Owner
 from policy.plan.messages.failures import some
-from policy.settings import DEFAULTS, ControllerSettings
 
 
 def may_recreate(decision: Decision, owner: Owner) -> bool:
@@ -31,7 +30,7 @@ def changes_role(decision: Decision, owner: Owner, problem: Rejected) -> bool:
 def is_secret_copy(decision: Decision) -> bool:
     """Whether the target is a copy of a Secret. Its source has the data, so it is recreated even without a dry run."""
     desired = decision.item.desired
-    return desired is not None and desired.is_copy and decision.key[:2] == ("", "Secret")
+    return desired is not None and desired.is_secret_copy
 
 
 def changes_type(decision: Decision, owner: Owner, live: Manifest) -> bool:
@@ -70,19 +69,24 @@ def replaces_data(decision: Decision) -> bool:
     return generated or not is_stateless(decision.key)
 
 
-def check_confirmed(
-    decision: Decision, problem: Rejected, live: Manifest | None, settings: ControllerSettings = DEFAULTS
-) -> None:
+def check_confirmed(decision: Decision, owner: Owner, problem: Rejected, live: Manifest | None) -> None:
     """Raise Invalid (RecreateBlocked) if recreating the target needs a confirmation, and no user has given it."""
     record = decision.item.record
     if record and record.change and record.change.confirmed == Reason.RECREATE_BLOCKED:
         return
 
     requested = any(source and source.policy.confirm_deletion for source in (decision.item.desired, record))
-    exempt = not settings.confirm_data_deletion and live is not None and keeps_claims(live)
+    exempt = _is_disposable(decision) or (not owner.traits.confirms_data and live is not None and keeps_claims(live))
     if requested or (replaces_data(decision) and not exempt):
         fields = some(sorted(problem.fields))
         raise Invalid(Reason.RECREATE_BLOCKED, f"{fields} cannot be changed, and recreating the object needs a confirmation")
+
+
+def _is_disposable(decision: Decision) -> bool:
+    """The edit that changes an immutable field cannot also declare the old object disposable."""
+    item = decision.item
+    was_kept = item.live is not None and item.live.orphaned
+    return not was_kept and all(source and source.policy.disposable for source in (item.desired, item.record))
 
 
 def check_empty(staying: Iterable[str]) -> None:

@@ -1,11 +1,21 @@
-"""Waiting deletions, an offer and an exception of a release continue. `record.py` in this folder writes their archive."""
+"""Waiting deletions, an offer and an exception of a release continue."""
 
 import re
 
 import pytest
 
 from apis.meta import CONFIRM_PRUNE
-from tests.compatibility.confirmations.record import GRANTED, OFFER, PARENTS, REQUESTED, as_file, data, parent, settings, waiting
+from tests.compatibility.confirmations.recorded import (
+    GRANTED,
+    OFFER,
+    PARENTS,
+    REQUESTED,
+    as_file,
+    data,
+    parent,
+    settings,
+    waiting,
+)
 from tests.compatibility.folder import name, unpack
 from tests.compatibility.record_data import NAMESPACE, is_ready, permit, reaches
 from tests.compatibility.recordings import each_release
@@ -17,15 +27,15 @@ from tests.support.rbac import allowed
 from tests.support.scenario.upgrade import upgrade
 from tests.support.stage import VERSION
 
-pytestmark = each_release("confirmations.tar.xz", since="0.6.0", slow=True)
+pytestmark = each_release("confirmations.tar.xz", since="0.6.0", until="0.7.0", slow=True)
 
 DATA = {"PersistentVolumeClaim", "Secret"}
 
 
 @pytest.fixture
 def upgraded(recording, tmp_path):
-    """A cluster for one test, whose controller has the recorded flag."""
-    with upgrade(recording, tmp_path, confirm_data_deletion=True) as cluster:
+    """A cluster for one test."""
+    with upgrade(recording, tmp_path) as cluster:
         yield cluster
 
 
@@ -73,44 +83,29 @@ def test_the_folder_has_waiting_parents_with_their_roles_an_offer_and_an_active_
 
 def test_the_data_waits_through_the_upgrade_until_the_recorded_digest_confirms_it(upgraded):
     api = upgraded.api
-    assert not upgraded.written(upgraded.opened.targets())
-    ending = {name(each) for each in roles_in(upgraded.opened.stored, "removed") if ":prune-" not in name(each)}
-    assert {each for each in upgraded.changed if not each.startswith("GlobalTenantResource")} <= ending
     for hours, minutes in ((0, 0), (0, 2), (0, 15), (12, 0)):
         upgraded.at(hours, minutes)
         assert keeps_data(upgraded, *PARENTS)
-        assert [waiting(api.get(parent(start)).expect(200).body) for start in PARENTS] == [DATA] * len(PARENTS)
+        assert waiting(api.get(parent("edited")).expect(200).body) == DATA
+    assert not upgraded.written([recorded(upgraded.opened.stored, each) for each in (*data("edited"), settings("edited"))])
 
-    for position, start in enumerate(PARENTS):
-        assert keeps_data(upgraded, *PARENTS[position:])
-        confirm_recorded_digest(upgraded, start)
-        loses_data(api, start)
+    confirm_recorded_digest(upgraded, "edited")
+    loses_data(api, "edited")
     eventually(lambda: is_ready(api, parent("edited")))
     api.get(settings("edited")).expect(200)
+    assert keeps_data(upgraded, "deleted", "removed")
+
+
+def test_a_deleted_parent_stops_waiting_and_leaves_its_data_to_the_command(upgraded):
+    api = upgraded.api
     for start in ("deleted", "removed"):
         eventually(lambda start=start: api.get(parent(start)).expect(404))
-    upgraded.at(12, 15)
+    upgraded.at(0, 15)
     eventually(lambda: not live_roles(api, "deleted") and not live_roles(api, "removed"))
-
-
-@pytest.mark.e2e
-def test_the_command_confirms_the_deletions_of_each_parent(upgraded):
-    for start in PARENTS:
-        digest = re.search(r"digest (\w+)", run(upgraded.opened.kubeconfig, "confirm", f"gtr/{start}", "--dry-run"))[1]
-        run(upgraded.opened.kubeconfig, "confirm", f"gtr/{start}", "--digest", digest)
-        loses_data(upgraded.api, start)
-
-
-@pytest.mark.e2e
-def test_a_waiting_parent_leaves_its_data_behind_under_the_new_setting(recording, tmp_path):
-    with upgrade(recording, tmp_path, confirm_data_deletion=True, leave_unconfirmed_data=True) as upgraded:
-        for start in ("deleted", "removed"):
-            eventually(lambda start=start: upgraded.api.get(parent(start)).expect(404))
-        upgraded.at(12)
-        assert keeps_data(upgraded, *PARENTS)
-        run(upgraded.opened.kubeconfig, "confirm", "gtr/removed")
-        loses_data(upgraded.api, "removed")
-        assert keeps_data(upgraded, "edited", "deleted")
+    for position, start in enumerate(PARENTS):
+        assert keeps_data(upgraded, *PARENTS[position:])
+        run(upgraded.opened.kubeconfig, "confirm", f"gtr/{start}")
+        loses_data(api, start)
 
 
 @pytest.mark.e2e

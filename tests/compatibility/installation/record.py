@@ -1,16 +1,17 @@
-"""Records `installation.tar.xz` with the flags that the chart passes to the controller.
+"""Records `installation.tar.xz`, with the default settings of the controller.
+
+Release 0.7.0 had two sets of chart values. Its archive of this name has the production values, and `unguarded.tar.xz` the others.
 
 | Parent | State |
 | --- | --- |
 | `kept` | It manages a claim and a generated Secret. |
-| `deleted` | It is deleted, and nobody has confirmed the deletion of its data. |
+| `deleted` | It is deleted, and the deletion of its data is not confirmed. |
 | `copy-db` | A new password has restarted the workload of the canary, which is not ready yet. |
 """
 
-from functools import partial
 from pathlib import Path
 
-from tests.compatibility.confirmations.record import GRANTED, OFFER, as_file, data, parent, waiting
+from tests.compatibility.confirmations.recorded import GRANTED, OFFER, as_file, parent
 from tests.compatibility.controller import controller, load
 from tests.compatibility.folder import run_permit
 from tests.compatibility.record_data import permit, reaches, record
@@ -19,9 +20,6 @@ from tests.compatibility.roles.record import run
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.rotation import install_restarter, user_of
 from tests.support.stage import VERSION
-
-LIMIT = ("--may-impersonate=copyhold-accounts/*", "--may-impersonate=*/copyhold-runner")
-PRODUCTION = (*LIMIT, "--confirm-data-deletion", "--leave-unconfirmed-data", "--permit-keep-for=90d")
 
 ENDLESS = "endless"
 """The permit that grants `view` to olga, and has no end."""
@@ -48,7 +46,7 @@ def _data(api: Api, kubeconfig: Path) -> None:
     run(kubeconfig, "apply", *as_file(confirming("kept", False), kubeconfig))
     run(kubeconfig, "apply", *as_file(confirming("deleted", True), kubeconfig))
     api.delete(parent("deleted")).expect(200, 202)
-    eventually(lambda: (found := api.get(parent("deleted"))).status == 404 or len(waiting(found.body)) == len(data("deleted")))
+    eventually(lambda: api.get(parent("deleted")).expect(404))
 
 
 def _permits(api: Api, kubeconfig: Path) -> None:
@@ -71,16 +69,16 @@ def _rotation(api: Api, kubeconfig: Path) -> None:
     eventually(lambda: "is not ready after its restart" in str(api.get(ROTATION).expect(200).body["status"]))
 
 
-def _fill(flags: tuple[str, ...], api: Api, kubeconfig: Path) -> None:
+def _fill(api: Api, kubeconfig: Path) -> None:
     api.create(ref("v1", "Namespace", "copyhold-system")).expect(201)
     load(api, ROOT / "deploy/manager/accounts-namespace.yaml", ROOT / "deploy/manager/roles-users.yaml")
-    with controller(api, kubeconfig, more=("--log-level=info", *flags)):
+    with controller(api, kubeconfig, more=["--log-level=info"]):
         load(api, HERE / "manifests/cluster/platform.yaml")
         _data(api, kubeconfig)
         _permits(api, kubeconfig)
         _rotation(api, kubeconfig)
 
 
-def record_installation(archive: Path, *flags: str) -> None:
+def record_installation(archive: Path) -> None:
     """Write the archive with the code of this checkout."""
-    record(archive, partial(_fill, flags), "manager.embedded")
+    record(archive, _fill, "manager.embedded")

@@ -36,9 +36,7 @@ BINDING = ref("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", NAME)
 ACCOUNTS = Accounts(
     Identity(HOME, "a"), HOME, frozenset({Identity(HOME, "b")}), by_family(Identity(HOME, "c"), Identity(HOME, "d"))
 )
-OPTIONS = ControllerSettings(
-    ACCOUNTS, families=EVERY, tenants=TenantSource.CAPSULE, confirm_data_deletion=True, max_tenant_targets=7
-)
+OPTIONS = ControllerSettings(ACCOUNTS, families=EVERY, tenants=TenantSource.CAPSULE, max_tenant_targets=7)
 SETTINGS = settings_of(OPTIONS.with_flags(max_template_steps=99, allow_chart_digest_mismatch=True))
 OLDER = SETTINGS.model_copy(update={"version": "0.0.1"})
 

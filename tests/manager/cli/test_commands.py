@@ -217,8 +217,9 @@ def test_run_takes_the_names_of_notification_secrets(started: list[Any]) -> None
 def test_run_takes_only_a_duration_as_the_default_retention(started: list[Any]) -> None:
     for wrong in ("90", "soon", "-1h", "1s" * 17):
         assert (call("run", f"--permit-keep-for={wrong}").exit_code, started) == (2, [])
-    assert call("run", "--permit-keep-for=90d").exit_code == 0
-    assert started[1].controller.permit_keep_for == "90d"
+    for given, kept in (("30d", "30d"), ("", "90d")):
+        assert call("run", f"--permit-keep-for={given}").exit_code == 0
+        assert started[-1].controller.permit_keep_for == kept
 
 
 @pytest.mark.parametrize("url", ["https://permits.example.com", "https://[::1]:8443/", "http://localhost:8080"])

@@ -25,7 +25,6 @@ from click.testing import CliRunner
 from manager.cli.commands import main
 from manager.embedded import kubeconfig
 from manager.kube.dynamic import DynamicClient
-from tests.scenario.removal.manifests import binding, claim
 from tests.support.api import Api, eventually, ref
 from tests.support.console import signed_in
 from tests.support.kubectl import Kubectl
@@ -426,22 +425,6 @@ def test_a_rejected_object_is_named_by_its_file(start: Callable[..., Up], tmp_pa
     up = start("--load", tmp_path / "all.yaml")
     up.says(r"all.yaml line 1: cannot be applied: .*dataa")
     assert up.process.wait(scaled(20)) == 1
-
-
-@pytest.mark.soak
-def test_confirm_data_deletion_keeps_the_claim_of_a_deleted_parent(start: Callable[..., Up]) -> None:
-    up = start("--load", QUOTA, "--confirm-data-deletion")
-    up.says("export KUBECONFIG")
-    parent = ref("copyhold.dev/v1alpha1", "GlobalTenantResource", "baseline")
-    data = claim(namespace="solar-dev")
-    with up.api() as api:
-        everyone = {"subjects": [{"kind": "Group", "name": "system:serviceaccounts"}]}
-        api.create(binding(name="runners", role="cluster-admin") | {"kind": "ClusterRoleBinding"} | everyone).expect(201)
-        api.merge_patch(parent, {"spec": {"resources": [{"targets": [claim()]}]}}).expect(200)
-        eventually(lambda: api.get(data).expect(200))
-        api.delete(parent).expect(200)
-        eventually(lambda: "--confirm-data-deletion" in str(api.get(parent).body))
-        assert "deletionTimestamp" not in api.get(data).expect(200).body["metadata"]
 
 
 @pytest.mark.soak

@@ -96,12 +96,9 @@ async def test_only_denied_targets_are_left_behind_while_the_roles_of_a_missing_
     assert (list(state.records.values()), result.after) == ([waiting], {WHOLE: scene.ctx.settings.account_grace})
 
 
-@pytest.mark.parametrize(
-    ("leaves", "seconds", "revoking", "stays"),
-    [(True, 60, False, False), (True, 59, False, True), (False, 60, False, True), (True, 60, True, True)],
-)
-async def test_a_parent_that_leaves_its_data_waits_one_minute_for_finalizers(scene, leaves, seconds, revoking, stays):
-    ctx = replace(scene.ctx, settings=replace(scene.ctx.settings, leave_unconfirmed_data=leaves))
+@pytest.mark.parametrize(("seconds", "revoking", "stays"), [(60, False, False), (59, False, True), (60, True, True)])
+async def test_a_parent_that_leaves_its_data_waits_one_minute_for_finalizers(scene, seconds, revoking, stays):
+    ctx = scene.ctx
     state = await scene.state(parent(**DELETING), waiting := record(reason=Reason.TERMINATING))
     state.retries.polling_since = ctx.clock.monotonic() - seconds
     state.revocations = {waiting.key: None} if revoking else {}

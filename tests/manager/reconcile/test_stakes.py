@@ -5,6 +5,7 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from apis.intent import Policy
 from apis.meta import ORPHANED, PARENT_PREFIX
 from apis.problems import Unavailable
 from apis.reasons import Reason
@@ -122,13 +123,11 @@ async def test_a_confirmation_is_recorded_while_its_removal_is_delayed():
 @pytest.mark.parametrize("confirms_data", [True, False])
 async def test_data_of_another_parent_keeps_its_namespace_if_it_needs_a_confirmation(confirms_data):
     async def records_of(_other):
-        return {DATABASE.key: record(DATABASE)}
+        return {DATABASE.key: record(DATABASE, policy=Policy(disposable=not confirms_data))}
 
     scene = Scene()
     scene.add_parent(parent("other", uid=OTHER))
-    plan_ctx = replace(
-        scene.plan_ctx, records_of=records_of, settings=replace(scene.plan_ctx.settings, confirm_data_deletion=confirms_data)
-    )
+    plan_ctx = replace(scene.plan_ctx, records_of=records_of)
     contents = await OtherContents(plan_ctx, parent(), None, NOW).recorded({SPACE.key})
     assert [content.stay for content in contents] == ([Stay.RENDERED] if confirms_data else [])
 
@@ -146,18 +145,16 @@ async def judged(plan_ctx, plan, records, leaving):
     return (await pass_gates(plan_ctx, plan, replace(evidence, tenancy=WORLD))).plan
 
 
-async def protected_removal(plan_ctx, verb):
-    recorded = record(DATABASE)
+async def protected_removal(plan_ctx, verb, **policy):
+    recorded = record(DATABASE, policy=Policy(**policy))
     plan = Plan(OWNER, (Decision(item(None, live(hold()), recorded), verb, Reason.NOT_WANTED, created=True),))
     [decision] = (await judged(plan_ctx, plan, {DATABASE.key: recorded}, {DATABASE.key})).decisions
     return decision
 
 
 @pytest.mark.parametrize(("confirms_data", "reason"), [(True, Reason.CONFIRMATION_PENDING), (False, Reason.NOT_WANTED)])
-async def test_the_flag_confirm_data_deletion_blocks_the_deletion_of_data(confirms_data, reason):
-    plan_ctx = Scene().plan_ctx
-    settings = replace(plan_ctx.settings, confirm_data_deletion=confirms_data)
-    decision = await protected_removal(replace(plan_ctx, settings=settings), Verb.REMOVE)
+async def test_only_disposable_data_is_deleted_without_a_confirmation(confirms_data, reason):
+    decision = await protected_removal(Scene().plan_ctx, Verb.REMOVE, disposable=not confirms_data)
     assert (decision.reason, decision.writes) == (reason, not confirms_data)
 
 

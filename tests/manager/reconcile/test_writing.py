@@ -9,7 +9,6 @@ from apis.reasons import Reason
 from manager.kube.resources import QUOTAS
 from manager.reconcile.applying.writing import RecreateGuard, _resolve_rejection
 from policy.plan.decide import Decision, Verb
-from policy.settings import ControllerSettings
 from policy.ssa.ownership import observe
 from tests.support.build import ME, OWNER, item, parent, record, want
 from tests.support.pruning import ACCOUNT, CONTROLLER, MAP
@@ -50,11 +49,20 @@ async def test_a_target_that_its_guard_protects_is_not_recreated(scene):
     assert scene.cluster.sent == []
 
 
-async def test_the_flag_confirm_data_deletion_also_protects_a_stateful_set_that_keeps_its_claims(scene):
-    target = want(kind="StatefulSet", api="apps/v1", recreate=True)
+@pytest.mark.parametrize(("was_disposable", "is_disposable"), [(False, False), (False, True), (True, False)])
+async def test_a_stateful_set_is_recreated_only_after_a_confirmation(scene, was_disposable, is_disposable):
+    old, new = (
+        want(kind="StatefulSet", api="apps/v1", recreate=True, disposable=each) for each in (was_disposable, is_disposable)
+    )
     with pytest.raises(Invalid, match="needs a confirmation"):
-        await resolve(scene, target, target, settings=ControllerSettings(confirm_data_deletion=True))
-    assert scene.read(target)
+        await resolve(scene, old, new)
+    assert scene.read(old)
+
+
+async def test_disposable_data_is_recreated_without_a_confirmation(scene):
+    target = want(kind="PersistentVolumeClaim", recreate=True, disposable=True)
+    assert (await resolve(scene, target, target)).verb == Verb.CREATE
+    assert scene.read(target) is None
 
 
 def add_quota(scene, namespace, used):

@@ -96,8 +96,6 @@ class AccessRule:
         parent = world.parents[word]
         if (parent.cordoned and not parent.deleted) or self._awaits_budget(word, key):
             return True
-        if parent.deleted and not world.leaves_data and parent.may_hide_orphans:
-            return True
         if not world.serves(word, key.space):
             return False
         return parent.is_broken or self._awaits_wave(word, key) or self._awaits_replacement(word, key, person)
@@ -105,6 +103,8 @@ class AccessRule:
     def _awaits_budget(self, word, key):
         ledger = self._ledger
         report = ledger.snapshot.reports[word]
+        if ledger.world.serves(word, key.space) and ledger.world.parents[word].groups:
+            return False
         if ledger.world.wanted(word, key) or not (report.condition("PruneBlocked") and report.offer(CONFIRM_PRUNE)):
             return False
         return not ledger.world.parents[word].deleted and ledger.removals[word] > FLOOR

@@ -48,7 +48,7 @@ class DataRule:
     def _of_owner(self, word, key):
         ledger = self._ledger
         parent = ledger.world.parents[word]
-        ends_access = ledger.world.leaves_data and parent.deleted and parent.may_hide_orphans and stem(key.name) == "team"
+        ends_access = parent.deleted and parent.may_hide_orphans and stem(key.name) == "team"
         if "orphan" in ledger.policy(word, key) and not ends_access:
             return "its policy is Orphan"
         if self._lacks_confirmation(word, key):
@@ -62,9 +62,16 @@ class DataRule:
     def _lacks_confirmation(self, word, key):
         ledger = self._ledger
         world = ledger.world
-        cannot_wait = (word == LOCAL and HOME in world.destroyed) or (world.leaves_data and world.parents[word].deleted)
+        cannot_wait = (word == LOCAL and HOME in world.destroyed) or world.parents[word].deleted
         ends_access = cannot_wait and stem(key.name) == "team"
-        return "confirm" in ledger.policy(word, key) and not ledger.entry(word, key).confirmed and not ends_access
+        is_guarded = "confirm" in ledger.policy(word, key) or (key.is_data and not self._is_disposable(word, key))
+        return is_guarded and not ledger.entry(word, key).confirmed and not ends_access
+
+    def _is_disposable(self, word, key):
+        """A group that is still in the spec decides. Of a removed one, the controller may know an earlier policy."""
+        entry = self._ledger.entry(word, key)
+        groups = [group for group in self._ledger.world.parents[word].groups.values() if group.title == entry.title]
+        return "disposable" in (groups[0].policy if groups else entry.ever)
 
     def _may_return(self, word, key):
         ledger = self._ledger

@@ -10,6 +10,7 @@ from tests.support.stage import RBAC
 POLICIES = {
     "orphan": {"deletion": "Orphan"},
     "confirm": {"confirmDeletion": True},
+    "disposable": {"disposable": True},
     "immediate": {"rollout": "Immediate"},
     "wait": {"wait": True},  # no claim is ever Bound
     "sourced": {},  # the group renders nothing while its source is missing

@@ -1,7 +1,6 @@
 """Runs a history, checks the three rules after each change, and then follows the remedies in the status."""
 
 from contextlib import nullcontext
-from dataclasses import replace
 from itertools import zip_longest
 
 from apis.meta import CONFIRM_PRUNE
@@ -74,8 +73,6 @@ class Play:
                 self._confirm(step[1])
             elif step[0] == "stop":
                 self._replica.manager.stop()
-            elif step[0] == "leaving":
-                self._leave_data()
             elif not _is_one_request(step, following):
                 self._send(step)
 
@@ -107,13 +104,6 @@ class Play:
         except AssertionError as error:
             error.add_note(f"after the remedies: {show(followed).rstrip('; ') or 'none'}")
             raise
-
-    def _leave_data(self):
-        manager = self._replica.manager
-        manager.stop()
-        manager.options = replace(manager.options, leave_unconfirmed_data=True)
-        self._oracle.settings = replace(self._oracle.settings, leave_unconfirmed_data=True)
-        self._oracle.forget()
 
     def _send(self, step):
         self._oracle.forget()

@@ -61,6 +61,7 @@ def _groups_with(world, parent, target):
 
 def _words(parent, name, policy):
     words = frozenset(policy.split(",")) - {"default"}
+    need(not {"confirm", "disposable"} <= words)
     need(stem(name) != "secret" or not words & {"sourced", "broken"})  # a copy has no template
     need(parent != LOCAL or "sourced" not in words)  # the sources are outside the Tenant
     return words
@@ -245,10 +246,3 @@ def _pass(world, seconds):
 @_step
 def _stop(world):
     """Stop the controller. It starts again before any time passes."""
-
-
-@_step
-def _leaving(world):
-    """Restart the controller with `--leave-unconfirmed-data`."""
-    need(not world.leaves_data)
-    world.leaves_data = True

@@ -11,7 +11,7 @@ def hidden_waits(ledger):
     for word, report in snapshot.reports.items():
         if ledger.world.parents[word].deleted and report.condition("Ready").get("status") != "False":
             yield f"waits: {word} is deleted and waits, but does not have Ready=False"
-        if ledger.world.parents[word].deleted and ledger.world.leaves_data and report.offer(CONFIRM_PRUNE):
+        if ledger.world.parents[word].deleted and report.offer(CONFIRM_PRUNE):
             yield f"waits: {word} is deleted, and waits for a confirmation instead of leaving its data behind"
     for word, key in _leftovers(ledger):
         report = snapshot.reports.get(word)

@@ -103,7 +103,6 @@ class World:
     outages: set = field(default_factory=set)  # the namespaces in which every write of a ConfigMap fails
     lags: dict = field(default_factory=dict)  # seconds, by watch
     groups_added: int = 0
-    leaves_data: bool = False  # a deleted parent waits for no confirmation
 
     def serves(self, word, space):
         """Whether a namespace is in the scope of a parent."""

@@ -24,7 +24,6 @@ from policy.removal.containers import (
     why_own_stays,
     why_unrecorded_stays,
 )
-from policy.settings import ControllerSettings
 from tests.support.build import ME, OTHER, OWNER, applied, hold, item, live, parent, policy, record, stored, want
 from tests.support.evidence import after_gates
 from tests.support.policy.data import CLAIM, SPACE, removal
@@ -36,10 +35,17 @@ ORPHAN, RENDERED, WAITING = Stay
 CONFIRMING = policy(confirm_deletion=True)
 PAST = "2000-01-01T00:00:00Z"
 CONFIRM = {"confirmDeletion": True}
+DISPOSABLE, DISPOSE = policy(disposable=True), {"disposable": True}
 
 
-def rule(*groups, flag=False):
-    return ConfirmSettings(parent(spec={"resources": list(groups)}), ControllerSettings(confirm_data_deletion=flag))
+def rule(*groups):
+    return ConfirmSettings(parent(spec={"resources": list(groups)}))
+
+
+def library(*groups):
+    """An owner of the library confirms data only for `confirmDeletion`."""
+    kind = replace(parent().kind, library=True)
+    return ConfirmSettings(parent(kind=kind, spec={"resources": list(groups)}))
 
 
 @pytest.mark.parametrize(
@@ -56,7 +62,9 @@ def rule(*groups, flag=False):
     ],
 )
 def test_the_contents_and_the_confirmation_decide_a_deletion(stays, confirms, confirmed, reason):
-    recorded = record(SPACE, policy=policy(confirm_deletion=confirms), change=PendingChange(1, confirmed=confirmed))
+    recorded = record(
+        SPACE, policy=policy(confirm_deletion=confirms, disposable=not confirms), change=PendingChange(1, confirmed=confirmed)
+    )
     plan = Plan(OWNER, (removal(recorded),))
     contents = {SPACE.key: [Content(SPACE.key, stay, "x") for stay in stays]}
     assert after_gates(plan, contents=contents).reason == reason
@@ -68,26 +76,33 @@ def test_the_contents_and_the_confirmation_decide_a_deletion(stays, confirms, co
 @pytest.mark.parametrize(
     ("recorded", "data_rule", "confirmed"),
     [
-        (record(), rule(flag=True), False),
-        (record(generated=True), rule(flag=True), True),
-        (record(CLAIM), rule(flag=True), True),
-        (record(CLAIM), ConfirmSettings(permit("p"), ControllerSettings(confirm_data_deletion=True)), False),
+        (record(), rule(), False),
+        (record(generated=True), rule(), True),
+        (record(CLAIM), rule(), True),
+        (record(CLAIM), ConfirmSettings(permit("p")), False),
+        (record(CLAIM), library(), False),
+        (record(CLAIM), rule(group(CLAIM.manifest, policy=DISPOSE)), True),
+        (record(CLAIM, policy=DISPOSABLE), rule(), False),
+        (record(CLAIM, policy=DISPOSABLE), rule(group(CLAIM.manifest, policy=DISPOSE)), False),
+        (record(CLAIM, policy=DISPOSABLE), rule(group(config_map("other"), policy=CONFIRM)), False),
+        (record(CLAIM, policy=DISPOSABLE), rule(group(CLAIM.manifest)), True),
+        (record(CLAIM, policy=DISPOSABLE, group_id="a"), rule(group(config_map("other"), name="a")), True),
         (record(policy=CONFIRMING), rule(group(config_map("settings"))), True),
         (record(), rule(group(config_map("settings"), policy=CONFIRM)), True),
         (record(), rule(group(config_map("{{ x }}"), policy=CONFIRM)), True),
         (record(), rule(group(config_map("{{ x }}"), policy=CONFIRM), group(config_map("settings"))), False),
         (record(), rule(group(config_map("other"), policy=CONFIRM)), False),
         (record(group_id="a"), rule(group(config_map("other"), name="a", policy=CONFIRM)), True),
-        (record(CLAIM), rule(group(config_map("other"), policy=CONFIRM)), True),
-        (record(CLAIM, policy=policy(until="2999-01-01T00:00:00Z")), rule(group(config_map("other"), policy=CONFIRM)), True),
-        (record(CLAIM, policy=policy(until=PAST)), rule(group(config_map("other"), policy=CONFIRM)), False),
-        (record(CLAIM, policy=policy(until=PAST, confirm_deletion=True)), rule(), True),
-        (record(CLAIM), rule(group(config_map("other"), policy=CONFIRM), group(CLAIM.manifest)), False),
-        (record(CLAIM, group_id="a"), rule(group(config_map("x"), policy=CONFIRM), group(config_map("y"), name="a")), False),
-        (record(CLAIM), rule(group(config_map("other"), policy=CONFIRM), group(template="{{ x }}")), True),
+        (record(CLAIM), library(group(config_map("other"), policy=CONFIRM)), True),
+        (record(CLAIM, policy=policy(until="2999-01-01T00:00:00Z")), library(group(config_map("other"), policy=CONFIRM)), True),
+        (record(CLAIM, policy=policy(until=PAST)), library(group(config_map("other"), policy=CONFIRM)), False),
+        (record(CLAIM, policy=policy(until=PAST, confirm_deletion=True)), library(), True),
+        (record(CLAIM), library(group(config_map("other"), policy=CONFIRM), group(CLAIM.manifest)), False),
+        (record(CLAIM, group_id="a"), library(group(config_map("x"), policy=CONFIRM), group(config_map("y"), name="a")), False),
+        (record(CLAIM), library(group(config_map("other"), policy=CONFIRM), group(template="{{ x }}")), True),
     ],
 )
-def test_the_record_the_spec_or_the_flag_asks_for_a_confirmation(recorded, data_rule, confirmed):
+def test_the_record_or_the_spec_asks_for_a_confirmation(recorded, data_rule, confirmed):
     assert bool(data_rule.why_needs_confirmation(recorded, NOW)) == confirmed
 
 
@@ -105,6 +120,7 @@ def test_the_record_the_spec_or_the_flag_asks_for_a_confirmation(recorded, data_
 )
 @pytest.mark.parametrize("left", [True, False])
 def test_data_that_had_a_source_waits_whatever_has_withdrawn_it(recorded, left, waits):
+    recorded = replace(recorded, policy=replace(recorded.policy, disposable=True))
     decision = after_gates(Plan(OWNER, (removal(recorded),)), has_left=lambda _: left)
     assert decision.reason == (Reason.SOURCE_PENDING if waits else Reason.NOT_WANTED)
 
@@ -197,7 +213,10 @@ def test_data_always_counts_against_the_budget(change):
 
 def test_the_inventory_stores_what_is_at_stake():
     change = PendingChange(1, follows=True, missing=ENDED)
-    records = {CLAIM.key: record(CLAIM, policy=CONFIRMING, basis="b", change=change), want().key: record(generated=True)}
+    records = {
+        CLAIM.key: record(CLAIM, policy=CONFIRMING, basis="b", change=change),
+        want().key: record(generated=True, policy=DISPOSABLE),
+    }
     assert records_of(status_items(records.values())) == decode(encode("name", 1, records)) == records
 
 
@@ -206,7 +225,8 @@ def test_the_inventory_stores_what_is_at_stake():
     [
         (record(CLAIM).orphaning(), "created", True),
         (record(CLAIM, policy=CONFIRMING), "created", True),
-        (record(CLAIM), "created", False),
+        (record(CLAIM), "created", True),
+        (record(CLAIM, policy=DISPOSABLE), "created", False),
         (record(CLAIM).orphaning(), "adopted", False),
         (record().orphaning(), "created", False),
     ],
@@ -217,20 +237,20 @@ def test_protected_data_gets_a_label_if_another_parent_could_delete_it(recorded,
 
 
 @pytest.mark.parametrize(
-    ("target", "past", "deleted", "waits"),
+    ("recorded", "past", "deleted", "reason"),
     [
-        (CLAIM, {"orphaned": True}, None, True),
-        (want(), {"orphaned": True}, None, False),
-        (want(), {"taken_from": "kubectl"}, None, True),
-        (CLAIM, {"taken_from": "kubectl"}, ENDED, True),
-        (CLAIM, {"taken_from": "kubectl", "controller": ME}, None, True),
-        (CLAIM, {"taken_from": "kubectl", "controller": ME}, ENDED, False),
+        (record(CLAIM, policy=DISPOSABLE), {"orphaned": True}, None, "ConfirmationPending"),
+        (record(CLAIM, policy=DISPOSABLE), {"taken_from": "kubectl"}, None, "NotWanted"),
+        (record(), {"orphaned": True}, None, "NotWanted"),
+        (record(), {"taken_from": "kubectl"}, None, "ConfirmationPending"),
+        (record(), {"taken_from": "kubectl"}, ENDED, "TargetsLeftBehind"),
+        (record(), {"taken_from": "kubectl", "controller": ME}, None, "ConfirmationPending"),
+        (record(), {"taken_from": "kubectl", "controller": ME}, ENDED, "NotWanted"),
     ],
 )
-def test_older_data_needs_a_confirmation_unless_kubernetes_deletes_it_with_the_parent(target, past, deleted, waits):
-    plan = Plan(OWNER, (decide(item(None, replace(live(hold()), **past), record(target)), OWNER),))
-    decision = after_gates(plan, parent=parent(deletionTimestamp=deleted))
-    assert decision.reason == (Reason.CONFIRMATION_PENDING if waits else Reason.NOT_WANTED)
+def test_older_data_needs_a_confirmation_unless_kubernetes_deletes_it_with_the_parent(recorded, past, deleted, reason):
+    plan = Plan(OWNER, (decide(item(None, replace(live(hold()), **past), recorded), OWNER),))
+    assert after_gates(plan, parent=parent(deletionTimestamp=deleted)).reason == reason
 
 
 def test_a_namespace_with_an_orphan_is_recorded_as_an_orphan_and_names_it():

@@ -10,7 +10,6 @@ import yaml
 from apis.meta import REQUEST_RECONCILE, TENANT_LABEL
 from apis.problems import Unavailable
 from manager.client.apply import checks, writes
-from policy.settings import assumed_settings
 from tests.scenario.apply.user import User, generated, parent_of, permitted
 from tests.support.api import eventually, ref
 from tests.support.kubectl import Kubectl
@@ -317,15 +316,6 @@ def test_nothing_is_written_until_the_roles_of_a_computed_binding_are_listed(sta
     parent["metadata"]["annotations"] = {name: value}
     admin.run("apply --yes", parent)
     assert stage.read(ref(f"{RBAC}/v1", "RoleBinding", "team", space))["roleRef"]["name"] == "view"
-
-
-def test_a_template_whose_permits_leave_no_record_gets_a_warning(stage, admin):
-    spec = {"impersonation": {"name": "runner", "namespace": stage.home}, "resources": [{"targets": [A]}]}
-    template = ref(VERSION, "GlobalResourcePermitTemplate", stage.name("brief")) | {"spec": spec}
-    for default in ("", "90d"):
-        published = assumed_settings().with_flags(permit_keep_for=default)
-        with patch("manager.cli.controller_settings.controller_settings", return_value=published):
-            assert ("set spec.keepFor" in admin.run("apply --dry-run", template)) == (not default)
 
 
 def reading(stage, space, source, target, word="app"):

@@ -1,7 +1,6 @@
 """`copyhold uninstall` ends the access of permits, with or without a controller."""
 
 import re
-import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -11,6 +10,7 @@ from click.testing import CliRunner
 from apis.kind import kinds
 from manager.admission.policies import AdmissionPolicy, ResourceRule, Validation
 from manager.cli.commands import main
+from manager.client.install.retained import SELECTOR
 from tests.realserver.access import Access
 from tests.support.api import eventually, ref
 from tests.support.controller_rbac import NAMESPACE
@@ -21,40 +21,42 @@ from tests.support.process import place as places
 from tests.support.process import uninstalled
 from tests.support.rbac import bind
 from tests.support.stage import RBAC, config_map, group
-from tests.support.timeouts import scaled
 
 
-@pytest.mark.soak
-def test_remove_deletes_nothing_while_a_permit_is_retained_and_its_remedy_removes_everything(active, kubectl: Path) -> None:
-    place, replica, permit, binding = active
+@pytest.mark.soak(but="a file")
+@pytest.mark.e2e
+@pytest.mark.parametrize("saved_in", ["a file", "ConfigMaps"])
+def test_remove_exports_the_retained_permits_and_deletes_everything(active, saved_in: str, tmp_path: Path, monkeypatch) -> None:
+    place, _, permit, binding = active
     tenant = place.tenant()
     place.namespace(tenant)
     parent = place.parent(tenant, group(config_map("settings")))
     place.ready(parent)
-    assert place.targets(parent)
+    monkeypatch.chdir(tmp_path)
+    hook = ["--hook-job=copyhold-uninstall"] if saved_in == "ConfigMaps" else []
 
-    code, said = uninstalled(administrator(place), "--remove", "--yes")
-    assert (code, "nothing was deleted" in said, "keepFor retains it until" in said) == (1, True, True), said
-    for each in (parent, permit, binding):
-        assert "deletionTimestamp" not in place.api.get(each).expect(200).body["metadata"]
-
-    expire, delete, status, export, keep = (command.split() for command in re.findall("`(.+?)`", said))
-    config = f"--kubeconfig={administrator(place)}"
-    assert (result := CliRunner().invoke(main, [*expire[1:], config])).exit_code == 0, result.output
-    subprocess.run([kubectl, *delete[1:], config], check=True, capture_output=True, timeout=scaled(60))
-    assert "Checked: 1 permit" in CliRunner().invoke(main, [*status[1:], config]).stdout
-    saved = CliRunner().invoke(main, [*export[1 : export.index(">>")], config]).stdout
-    assert (permit["metadata"]["uid"] in saved, "Expired" in saved) == (True, True)
-    with ThreadPoolExecutor() as pool:
-        run = pool.submit(uninstalled, administrator(place), *keep[2:], "--yes")
-        eventually(lambda: place.api.get(ref("apps/v1", "Deployment", "copyhold", NAMESPACE)).body["spec"]["replicas"] == 0)
-        assert replica.terminate() == 0
-        assert run.result()[0] == 0, run.result()
+    result = CliRunner().invoke(main, ["uninstall", "--remove", "--yes", *hook, f"--kubeconfig={administrator(place)}"])
+    assert (result.exit_code, "exported: 1 retained permit" in result.output) == (0, True), result.output
     assert not place.targets(parent)
     for each in (parent, permit, binding):
         eventually(lambda each=each: place.api.get(each).expect(404))
-    code, said = uninstalled(administrator(place), "--remove", "--stop=copyhold", "--yes")  # as the next `helm uninstall` does
-    assert code == 0, said
+    if hook:
+        saved = place.api.list("v1", "ConfigMap", NAMESPACE, labelSelector=SELECTOR).expect(200).body["items"]
+        Path("copyhold-permits-saved.jsonl").write_text("".join(each["data"]["permits"] for each in saved))
+    (archive,) = tmp_path.glob("copyhold-permits-*.jsonl")
+    assert (permit["metadata"]["uid"] in archive.read_text(), "Expired" in archive.read_text()) == (True, True)
+    verified = CliRunner().invoke(main, ["permit", "verify", str(archive), "--keys", str(archive)])
+    assert verified.exit_code == 0, verified.output
+
+
+@pytest.mark.soak
+def test_remove_keeps_the_retained_permits_if_it_cannot_save_them(active, monkeypatch) -> None:
+    place, _, permit, binding = active
+    monkeypatch.chdir("/proc")  # not even root can create a file there
+    result = CliRunner().invoke(main, ["uninstall", "--remove", "--yes", f"--kubeconfig={administrator(place)}"])
+    assert (result.exit_code, "a folder that you can write" in result.output) == (1, True), result.output
+    place.api.get(binding).expect(404)
+    assert place.api.get(permit).expect(200).body["status"]["phase"] == "Expired"
 
 
 @pytest.mark.soak
@@ -62,46 +64,32 @@ def test_the_prompt_says_that_permits_are_deleted_with_their_audit_trails(active
     place, _, permit, _ = active
     monkeypatch.setattr("manager.cli.common.at_terminal", lambda: True)
     result = CliRunner().invoke(main, ["uninstall", "--remove", f"--kubeconfig={administrator(place)}"], input="n\n")
-    assert (result.exit_code, "among them 1 permit with its audit trail. Continue?" in result.output) == (2, True), result.output
+    assert (
+        result.exit_code,
+        "among them 1 permit with its audit trail; retained permits are exported first. Continue?" in result.output,
+    ) == (2, True), result.output
     assert "deletionTimestamp" not in place.api.get(permit).expect(200).body["metadata"]
 
 
 @pytest.mark.soak
-def test_remove_deletes_nothing_without_a_controller_or_a_confirmation(server: Access, kubectl: Path, tmp_path: Path) -> None:
-    def refusal() -> str:
-        code, said = uninstalled(administrator(place), "--remove", "--yes", "--timeout=5")
-        assert (code, "nothing was deleted" in said) == (1, True), said
-        assert "deletionTimestamp" not in place.api.get(plain).expect(200).body["metadata"]
-        return said
-
+def test_remove_deletes_nothing_without_a_controller(server: Access, tmp_path: Path) -> None:
     with beside(server) as own, places(own, tmp_path) as place:
         replica = place.replica()
         place.settled(replica)
         tenant = place.tenant()
         place.namespace(tenant)
-        plain = place.parent(tenant, group(config_map("plain")))
-        guarded = place.parent(tenant, group(config_map("guarded"), policy={"confirmDeletion": True}))
-        for parent in (plain, guarded):
-            place.ready(parent)
+        place.ready(parent := place.parent(tenant, group(config_map("plain"))))
         eventually(lambda: place.api.get(ref("v1", "ConfigMap", "copyhold-settings", NAMESPACE)).expect(200))
         assert replica.terminate() == 0
-        assert "no controller runs" in refusal()
-
-        place.settled(place.replica())
-        delete, confirm = (command.split() for command in re.findall("`(.+?)`", refusal()))
-        config = f"--kubeconfig={administrator(place)}"
-        subprocess.run([kubectl, *delete[1:], config], check=True, capture_output=True, timeout=scaled(60))
-        eventually(lambda: "PruneBlocked" in str(place.api.get(guarded).body["status"]["conditions"]))
-        assert "copyhold confirm" in refusal()
-        assert (result := CliRunner().invoke(main, [*confirm[1:], config, "--yes"])).exit_code == 0, result.output
-        code, said = uninstalled(administrator(place), "--remove", "--yes")
-        assert code == 0, said
+        code, said = uninstalled(administrator(place), "--remove", "--yes", "--timeout=5")
+        assert (code, "nothing was deleted" in said, "no controller runs" in said) == (1, True, True), said
+        assert "deletionTimestamp" not in place.api.get(parent).expect(200).body["metadata"]
 
 
 @pytest.mark.soak
 def test_remove_names_the_unconfirmed_data_that_stays(server: Access, tmp_path: Path) -> None:
     with beside(server) as own, places(own, tmp_path) as place:
-        place.settled(place.replica("--leave-unconfirmed-data"))
+        place.settled(place.replica())
         tenant = place.tenant()
         place.namespace(tenant)
         guarded = group(config_map("guarded"), policy={"confirmDeletion": True})

@@ -8,6 +8,7 @@ from tests.support.stage import config_map
 
 ORPHAN = {"deletion": "Orphan"}
 CONFIRM = {"confirmDeletion": True}
+DISPOSABLE = {"disposable": True}
 REFUSED = config_map("refused", {"not a key": "1"})
 
 

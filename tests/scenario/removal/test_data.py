@@ -7,6 +7,7 @@ import yaml
 
 from tests.scenario.removal.manifests import (
     CONFIRM,
+    DISPOSABLE,
     ORPHAN,
     binding,
     claim,
@@ -38,12 +39,13 @@ def test_a_claim_stays_if_only_the_cache_lacks_its_label(stage, kind):
     manager = stage.stopped_manager(patience=0)
     manager.wrap = lambda cluster: LaggingWatches(cluster, unseen)
     stage.stack.enter_context(manager)
-    parent, space = distribute(stage, group(claim()))
+    parent, space = distribute(stage, group(claim(), policy=DISPOSABLE))
     labelled = ref("v1", kind, space) if kind == "Namespace" else ref(VERSION, kind, stage.name("solar"))
     stage.api.merge_patch(labelled, {"metadata": {"labels": {"new": "yes"}}}).expect(200)
 
     selector = {"matchLabels": {"new": "yes"}}
-    edit = {"resources": [group(claim(), namespaceSelector=selector)]} if kind == "Namespace" else {"tenantSelector": selector}
+    selecting = group(claim(), namespaceSelector=selector, policy=DISPOSABLE)
+    edit = {"resources": [selecting]} if kind == "Namespace" else {"tenantSelector": selector}
     stage.ready(stage.edit(parent, **edit), "Unknown")
     manager.idle()
     assert exists(stage, claim(namespace=space))
@@ -55,7 +57,7 @@ def test_data_waits_two_minutes_each_time_that_its_source_disappears(stage, targ
     manager = stage.manager(patience=0)
     source = config_map("source", namespace=stage.home)
     stage.create(source)
-    parent, space = distribute(stage, while_source_exists(target, stage.home, policy=policy))
+    parent, space = distribute(stage, while_source_exists(target, stage.home, policy=policy | DISPOSABLE))
     live = ref("v1", target["kind"], target["metadata"]["name"], space)
 
     stage.delete(source)
@@ -76,7 +78,7 @@ def test_data_waits_two_minutes_each_time_that_its_source_disappears(stage, targ
 def test_data_of_a_group_with_sources_waits_after_any_edit(stage, removed):
     manager = stage.manager(patience=0)
     stage.create(config_map("source", namespace=stage.home))
-    reading = while_source_exists(claim(), stage.home)
+    reading = while_source_exists(claim(), stage.home, policy=DISPOSABLE)
     parent, space = distribute(stage, reading)
     deselecting = reading | {"namespaceNames": {"exclude": [space]}}
     stage.edit(parent, resources=[group(config_map("other")) if removed == "the group" else deselecting])
@@ -88,7 +90,7 @@ def test_data_of_a_group_with_sources_waits_after_any_edit(stage, removed):
 
 def test_only_data_waits_for_a_deleted_tenant(stage):
     manager = stage.manager(patience=0)
-    parent, space = distribute(stage, group(claim(), binding("alice")))
+    parent, space = distribute(stage, group(claim(), binding("alice"), policy=DISPOSABLE))
     stage.delete(ref(VERSION, "Tenant", stage.name("solar")))
     reports(stage, parent, "SourcePending")
     assert subjects(stage, space) is None
@@ -135,20 +137,64 @@ def test_the_budget_ignores_configuration_that_follows_its_namespace(stage, monk
     assert not stage.read(parent)["status"].get("pruned")
 
 
-@pytest.mark.e2e(but="field")
-@pytest.mark.essential(only="field")
-@pytest.mark.parametrize("setting", ["field", "unapplied field", "flag"])
-def test_a_deleted_parent_waits_for_the_confirmation(stage, setting):
-    stage.manager(confirm_data_deletion=setting == "flag")
-    parent, space = distribute(stage, group(claim(), policy=CONFIRM if setting == "field" else {}), group(config_map("a")))
-    if setting == "unapplied field":
-        stage.edit(parent, cordoned=True, resources=[group(claim(), policy=CONFIRM), group(config_map("a"))])
-    stage.api.delete(parent)
-    shows(stage, parent, "Deleting", "confirm-prune=")
+@pytest.mark.e2e(but="default")
+@pytest.mark.essential(only="default")
+@pytest.mark.parametrize("policy", [{}, {"confirmDeletion": False}], ids=["default", "confirmDeletion false"])
+def test_data_that_leaves_the_spec_waits_for_a_confirmation(stage, policy):
+    stage.manager(patience=0)
+    parent, space = distribute(stage, group(claim(), config_map("a"), policy=policy))
+    stage.edit(parent, resources=[group(config_map("b"), policy=DISPOSABLE)])
+    deleted(stage, config_map("a", namespace=space))
+    reports(stage, parent, "PruneBlocked", "policy.disposable")
     assert exists(stage, claim(namespace=space))
-    assert not exists(stage, config_map("a", namespace=space))
     confirm(stage, parent)
     deleted(stage, claim(namespace=space))
+
+
+@pytest.mark.e2e(but="the group")
+@pytest.mark.essential(only="the group")
+@pytest.mark.parametrize("removed", ["the group", "the parent"])
+def test_disposable_data_is_deleted_without_a_confirmation(stage, removed):
+    """The field is set later, when it changes no object."""
+    manager = stage.manager(patience=0)
+    parent, space = distribute(stage, group(claim()), group(PASSWORD, policy=ONCE))
+    stage.ready(stage.edit(parent, resources=[group(claim(), policy=DISPOSABLE), group(PASSWORD, policy=ONCE | DISPOSABLE)]))
+    manager.restart()
+    if removed == "the group":
+        stage.edit(parent, resources=[group(config_map("a"))])
+    else:
+        stage.api.delete(parent)
+    for each in (claim(namespace=space), ref("v1", "Secret", "db", space)):
+        deleted(stage, each)
+
+
+@pytest.mark.e2e
+def test_a_cordoned_group_stops_being_disposable_at_once(stage):
+    stage.manager(patience=0)
+    parent, space = distribute(stage, group(claim(), policy=DISPOSABLE))
+    stage.edit(parent, cordoned=True, resources=[group(claim())])
+    stage.delete(parent)
+    assert exists(stage, claim(namespace=space))
+
+
+@pytest.mark.e2e
+def test_the_budget_applies_to_disposable_data(stage, monkeypatch):
+    monkeypatch.setattr("policy.removal.budget.FLOOR", 1)
+    stage.manager(patience=0)
+    parent, space, _ = distribute(stage, group(claim(), policy=DISPOSABLE), count=2)
+    stage.edit(parent, resources=[group(config_map("a"))])
+    reports(stage, parent, "PruneBlocked", "the data is in")
+    assert exists(stage, claim(namespace=space))
+
+
+def test_a_copied_secret_with_a_condition_is_deleted_with_its_parent(stage):
+    stage.manager(patience=0)
+    stage.create(ref("v1", "Secret", "token", stage.home) | {"stringData": {"token": "1"}})
+    source = {"apiVersion": "v1", "kind": "Secret", "namespace": stage.home, "name": "token"}
+    parent, space = distribute(stage, group(namespacedItems=[source], policy=ONCE))
+    copy = stage.there(ref("v1", "Secret", "token", space))
+    stage.delete(parent)
+    assert not exists(stage, copy)
 
 
 def test_a_confirmation_does_not_cover_the_next_deletion(stage):
@@ -165,14 +211,14 @@ def test_a_confirmation_does_not_cover_the_next_deletion(stage):
 
 
 @pytest.mark.e2e(but="confirm")
-@pytest.mark.parametrize("policy", [CONFIRM, ORPHAN], ids=["confirm", "orphan"])
+@pytest.mark.parametrize("policy", [{}, ORPHAN], ids=["confirm", "orphan"])
 def test_shared_data_needs_a_confirmation_after_its_careful_parent_has_left(stage, policy):
     stage.manager(patience=0)
     careful, space = distribute(stage, group(claim(), policy=policy))
-    other = for_tenant(stage, "other", group(claim()))
+    other = for_tenant(stage, "other", group(claim(), policy=DISPOSABLE))
     stage.ready(other)
     stage.delete(careful)
-    stage.api.delete(other)
+    stage.edit(other, resources=[group(config_map("a"))])
     confirm(stage, other, "an earlier parent")
     deleted(stage, claim(namespace=space))
 
@@ -184,7 +230,7 @@ def test_shared_data_stays_for_a_failed_namespace_after_the_other_has_dropped_it
     shared = namespace(stage, "shared")
     query = {"index": "settings", "apiVersion": "v1", "kind": "ConfigMap", "name": "settings"}
     template = f"{{% if context.settings[0].data.shared %}}{yaml.safe_dump_all([shared, config_map('own', {})])}{{% endif %}}"
-    one = group(template=template, context={"resources": [query]}, namespaceNames={"include": spaces})
+    one = group(template=template, context={"resources": [query]}, namespaceNames={"include": spaces}, policy=DISPOSABLE)
     manager = stage.manager()
     stage.ready(parent := stage.global_resource("p", one, scope="AllNamespaces"))
 
@@ -213,7 +259,7 @@ def test_an_edit_of_the_scope_that_fails_to_render_deletes_nothing(stage, before
         return {"scope": scope, "tenantSelector": None if scope == "None" else {"matchLabels": {"of": stage.mark}}}
 
     manager = stage.manager()
-    stage.ready(parent := stage.global_resource("p", group(*targets), **scoped(before)))
+    stage.ready(parent := stage.global_resource("p", group(*targets, policy=DISPOSABLE), **scoped(before)))
     broken = group(*targets, config_map("{{ parent.metadata.typo }}", {}, space))
     stage.ready(stage.edit(parent, resources=[broken], **scoped(after)), "False")
     manager.idle()
@@ -225,7 +271,7 @@ def test_an_edit_of_the_scope_that_fails_to_render_deletes_nothing(stage, before
 def test_cluster_scoped_data_stays_if_its_next_namespace_fails(stage, template):
     old, new = (stage.namespace(name) for name in ("old", "new"))
     tools = namespace(stage, "tools")
-    one = group(tools, config_map("own", {}), namespaceNames={"include": [old]})
+    one = group(tools, config_map("own", {}), namespaceNames={"include": [old]}, policy=DISPOSABLE)
     manager = stage.manager()
     stage.ready(parent := stage.global_resource("p", one, scope="AllNamespaces"))
     stage.edit(parent, resources=[one | {"template": template, "namespaceNames": {"include": [new]}}])

@@ -1,4 +1,4 @@
-"""With `--leave-unconfirmed-data`, a deleted parent waits for no user, and its data waits for the next parent."""
+"""A deleted parent waits for no user, and its data waits for the next parent."""
 
 import json
 import shlex
@@ -12,6 +12,7 @@ from manager.controller import gc
 from tests.scenario.apply.user import User
 from tests.scenario.removal.manifests import (
     CONFIRM,
+    DISPOSABLE,
     binding,
     claim,
     deleted,
@@ -20,7 +21,6 @@ from tests.scenario.removal.manifests import (
     for_tenant,
     namespace,
     once,
-    reports,
     subjects,
 )
 from tests.support.api import eventually, ref
@@ -29,7 +29,6 @@ from tests.support.scenario.moves import ONCE, PASSWORD
 from tests.support.stage import config_map, group
 from tests.support.workloads import shows
 
-PRODUCTION = {"confirm_data_deletion": True, "leave_unconfirmed_data": True, "patience": 0}
 LOCKED = {"protect": True}
 GROUPS = (group(claim(), config_map("a"), binding("alice"), policy=LOCKED), group(PASSWORD, policy=ONCE | LOCKED))
 
@@ -64,7 +63,7 @@ def editor(stage, space):
 
 @pytest.mark.essential
 def test_the_next_parent_of_that_name_takes_the_data_back(stage, user):
-    stage.manager(**PRODUCTION)
+    stage.manager(patience=0)
     parent, space = distribute(stage, *GROUPS)
     data = [stage.read(each) for each in (claim(namespace=space), password(space))]
     stage.delete(parent)
@@ -89,7 +88,7 @@ def test_the_next_parent_of_that_name_takes_the_data_back(stage, user):
 
 @pytest.mark.essential
 def test_confirm_deletes_the_listed_data_without_a_controller(stage, user):
-    manager = stage.manager(**PRODUCTION)
+    manager = stage.manager(patience=0)
     parent, first, second = distribute(stage, *GROUPS, count=2)
     stage.delete(parent)
     manager.stop()
@@ -110,7 +109,7 @@ def test_confirm_deletes_the_listed_data_without_a_controller(stage, user):
 
 @pytest.mark.essential
 def test_a_tenant_cannot_mark_an_object_for_the_next_parent_or_for_a_deletion(stage, user):
-    stage.manager(**PRODUCTION)
+    stage.manager(patience=0)
     parent, space = distribute(stage, *GROUPS)
     stage.delete(parent)
     tenant, metadata = editor(stage, space), stage.read(password(space))["metadata"]
@@ -129,7 +128,7 @@ def test_a_tenant_cannot_mark_an_object_for_the_next_parent_or_for_a_deletion(st
 
 @pytest.mark.e2e
 def test_the_data_stays_marked_through_the_sweep_for_abandoned_objects(stage, user):
-    manager = stage.manager(**PRODUCTION)
+    manager = stage.manager(patience=0)
     parent, space = distribute(stage, *GROUPS)
     stage.delete(parent)
 
@@ -143,7 +142,7 @@ def test_the_data_stays_marked_through_the_sweep_for_abandoned_objects(stage, us
 
 @pytest.mark.e2e
 def test_release_keeps_the_data_without_a_parent(stage, user):
-    stage.manager(**PRODUCTION)
+    stage.manager(patience=0)
     parent, space = distribute(stage, *GROUPS)
     stage.delete(parent)
     (finding,) = listed(user, parent)
@@ -166,7 +165,7 @@ def test_release_keeps_the_data_without_a_parent(stage, user):
     ],
 )
 def test_an_edit_of_an_unlocked_target_is_not_protected_silently(stage, remedy, policy):
-    manager = stage.manager(**PRODUCTION)
+    manager = stage.manager(patience=0)
     forced = group(config_map("a", {"x": "1"}), binding("alice"), policy=CONFIRM | LOCKED | {"force": True} | policy)
     parent, space, other = distribute(stage, forced, count=2)
     stage.delete(parent)
@@ -211,7 +210,7 @@ def test_an_edit_of_an_unlocked_target_is_not_protected_silently(stage, remedy, 
 @pytest.mark.e2e
 @pytest.mark.essential
 def test_a_tenant_cannot_keep_an_owner_reference_on_the_data_that_is_protected_again(stage):
-    stage.manager(**PRODUCTION)
+    stage.manager(patience=0)
     parent, space = distribute(stage, *GROUPS)
     stage.delete(parent)
     uid = stage.create(config_map("owner", namespace=space))["metadata"]["uid"]
@@ -227,7 +226,7 @@ def test_a_tenant_cannot_keep_an_owner_reference_on_the_data_that_is_protected_a
 @pytest.mark.essential
 def test_the_finalizer_of_one_tenant_does_not_keep_a_revert_from_the_others(stage, monkeypatch):
     monkeypatch.setattr("manager.reconcile.pruning.finalize.FINALIZER_WAIT", 0.5)
-    manager = stage.manager(**PRODUCTION)
+    manager = stage.manager(patience=0)
     parent, blocking, other = distribute(stage, *GROUPS, count=2)
     pinned = [stage.read(each) for each in (config_map("a", namespace=blocking), binding(namespace=blocking))]
     for each in pinned:
@@ -248,7 +247,7 @@ def test_the_finalizer_of_one_tenant_does_not_keep_a_revert_from_the_others(stag
 
 @pytest.mark.e2e
 def test_confirm_deletes_nothing_that_a_present_parent_may_take_back(stage, user):
-    stage.manager(**PRODUCTION)
+    stage.manager(patience=0)
     parent, space = distribute(stage, *GROUPS)
     stage.delete(parent)
     again = for_tenant(stage, "owner", GROUPS[1], cordoned=True)
@@ -260,7 +259,7 @@ def test_confirm_deletes_nothing_that_a_present_parent_may_take_back(stage, user
 
 @pytest.mark.e2e
 def test_confirm_deletes_nothing_that_another_parent_has_adopted(stage, user):
-    stage.manager(**PRODUCTION)
+    stage.manager(patience=0)
     parent, space = distribute(stage, *GROUPS)
     stage.delete(parent)
     stage.ready(for_tenant(stage, "other", group(claim(), policy={"creation": "Merge"})))
@@ -269,12 +268,12 @@ def test_confirm_deletes_nothing_that_another_parent_has_adopted(stage, user):
 
 
 @pytest.mark.e2e
-@pytest.mark.parametrize("flag", [True, False], ids=["all data", "only the claim"])
-def test_a_namespace_stays_and_returns_with_its_data(stage, user, flag):
-    stage.manager(**PRODUCTION | {"confirm_data_deletion": flag})
+@pytest.mark.parametrize("policy", [{}, DISPOSABLE], ids=["all data", "only the claim"])
+def test_a_namespace_stays_and_returns_with_its_data(stage, user, policy):
+    stage.manager(patience=0)
     made = namespace(stage)
     inside = claim(namespace=made["metadata"]["name"])
-    groups = [group(made), group(inside, policy=CONFIRM)]
+    groups = [group(made, policy=policy), group(inside)]
     for _ in range(2):
         parent = once(stage, "owner", *groups)
         assert hold_of(stage.read(made), parent) == hold_of(stage.read(inside), parent) == "created"
@@ -287,9 +286,9 @@ def test_a_namespace_stays_and_returns_with_its_data(stage, user, flag):
 
 @pytest.mark.e2e
 def test_a_namespace_is_not_deleted_with_the_data_that_another_parent_has_left(stage, user):
-    stage.manager(**PRODUCTION | {"confirm_data_deletion": False})
+    stage.manager(patience=0)
     made = namespace(stage)
-    outer = once(stage, "outer", group(made))
+    outer = once(stage, "outer", group(made, policy=DISPOSABLE))
     inner = once(stage, "inner", group(config_map("a", namespace=made["metadata"]["name"]), policy=CONFIRM))
     stage.delete(inner)
     stage.delete(outer)
@@ -301,7 +300,7 @@ def test_a_namespace_is_not_deleted_with_the_data_that_another_parent_has_left(s
 
 
 def test_a_parent_that_stays_still_waits_for_the_confirmation(stage):
-    stage.manager(**PRODUCTION)
+    stage.manager(patience=0)
     parent, space = distribute(stage, *GROUPS)
     stage.edit(parent, resources=[GROUPS[0]])
     shows(stage, parent, "PruneBlocked")
@@ -310,23 +309,10 @@ def test_a_parent_that_stays_still_waits_for_the_confirmation(stage):
 
 @pytest.mark.e2e
 def test_delete_predicts_the_data_that_stays(stage, user):
-    stage.manager(**PRODUCTION)
+    stage.manager(patience=0)
     parent, space = distribute(stage, *GROUPS)
-    words = ["plan", "--delete", name_of(parent), "--confirm-data-deletion", "--leave-unconfirmed-data"]
+    words = ["plan", "--delete", name_of(parent)]
     plan = CliRunner().invoke(main, [*words, "--kubeconfig", user.kubeconfig]).output
     (line,) = (line for line in plan.splitlines() if f"Secret {space}/db" in line)
     assert line.split()[0] == "orphan"
     assert f"copyhold confirm {name_of(parent)}" in line
-
-
-@pytest.mark.e2e
-def test_delete_keeps_the_data_of_a_parent_that_still_waits(stage, user):
-    stage.manager(confirm_data_deletion=True)
-    parent, space = distribute(stage, *GROUPS)
-    stage.api.merge_patch(parent, {"metadata": {"annotations": {"meta.helm.sh/release-name": "app"}}}).expect(200)
-    stage.api.delete(parent).expect(200)
-    command = reports(stage, parent, "PruneBlocked", "--keep").split("`")[1]
-    user.run(f"{command.removeprefix('copyhold ')} --yes")
-    stage.gone(parent)
-    for each in (claim(namespace=space), password(space)):
-        assert MANAGED not in stage.read(each)["metadata"].get("labels", ())

@@ -52,16 +52,14 @@ def test_plan_warns_once_of_each_group_that_creates_unguarded_data(stage, plan):
 
 
 @pytest.mark.soak
-def test_plan_marks_the_deletion_of_data_and_follows_the_flag(stage, plan):
+def test_plan_marks_the_deletion_of_disposable_data(stage, plan):
     manager = stage.manager()
     targets = claim(namespace=stage.home), config_map("a", namespace=stage.home)
-    parent = once(stage, "owner", group(*targets))
+    parent = once(stage, "owner", group(*targets, policy={"disposable": True}))
     manager.stop()
     stage.api.delete(parent)
     code, report, text = plan(parent, *targets)
     assert (code, by_kind(report, "deletesData"), text.count("any data")) == (2, {"PersistentVolumeClaim": True}, 1)
-    code, report, _ = plan(parent, *targets, flags=["--confirm-data-deletion"])
-    assert (code, by_kind(report, "reason")) == (1, {"PersistentVolumeClaim": "ConfirmationPending", "ConfigMap": "NotWanted"})
 
 
 @pytest.mark.soak

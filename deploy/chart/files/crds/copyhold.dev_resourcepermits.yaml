@@ -443,7 +443,10 @@ spec:
                               description: '`Immediate` if the target does not wait for waves.'
                               type: string
                             confirmDeletion:
-                              description: True if the deletion of the target needs a confirmation.
+                              description: True if the group asks for a confirmation of each deletion.
+                              type: boolean
+                            disposable:
+                              description: True if the target is deleted without a confirmation, even if it is data.
                               type: boolean
                         account:
                           description: The ServiceAccount that was last used for the target, as `namespace/name`.
@@ -1008,7 +1011,10 @@ spec:
                               description: '`Immediate` if the target does not wait for waves.'
                               type: string
                             confirmDeletion:
-                              description: True if the deletion of the target needs a confirmation.
+                              description: True if the group asks for a confirmation of each deletion.
+                              type: boolean
+                            disposable:
+                              description: True if the target is deleted without a confirmation, even if it is data.
                               type: boolean
                             condition:
                               description: The CEL expression that must be true for a target to be written.

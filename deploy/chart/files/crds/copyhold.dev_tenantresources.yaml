@@ -150,9 +150,14 @@ spec:
                           - Orphan
                           default: Remove
                         confirmDeletion:
-                          description: Makes every deletion of a target wait for a confirmation with the annotation `copyhold.dev/confirm-prune`,
-                            also when this resource is deleted. It never blocks the deletion of a namespace. Defaults to false.
-                            A permit template cannot use it.
+                          description: Makes every deletion of a target wait for a confirmation with the annotation `copyhold.dev/confirm-prune`.
+                            Without it, only the deletion of data waits. A deleted resource leaves such targets behind, apart
+                            from roles and bindings. Defaults to false. A permit template cannot use it.
+                          type: boolean
+                        disposable:
+                          description: Deletes the data of this group without a confirmation, such as a claim or a preview
+                            Namespace. The delete budget still applies. It counts for a target once the group has rendered
+                            that target with it. Defaults to false. A permit template cannot use it.
                           type: boolean
                         condition:
                           description: A CEL expression that can use `object` (the live target, or null) and `now`. The target
@@ -173,7 +178,7 @@ spec:
                         recreate:
                           description: 'Deletes a target and creates it again if a change concerns an immutable field. This
                             applies only to objects that Copyhold created, and only if the API server accepts the new object
-                            in a dry run. It never applies with `deletion: Orphan`. An object that may contain data needs
+                            in a dry run. It never applies with `deletion: Orphan`. Unless it is `disposable`, data needs
                             a confirmation with the annotation `copyhold.dev/confirm-prune`. Defaults to false. A binding
                             whose `roleRef` changes is replaced without this field. The copy of a Secret needs no dry run.'
                           type: boolean
@@ -215,6 +220,11 @@ spec:
                           true'
                         reason: FieldValueForbidden
                         rule: '!has(self.readyExpr) || !has(self.restart) || !self.restart'
+                      - fieldPath: .disposable
+                        message: 'disposable deletes without a confirmation, and confirmDeletion asks for one: remove one
+                          of them'
+                        reason: FieldValueForbidden
+                        rule: '!has(self.disposable) || !self.disposable || !has(self.confirmDeletion) || !self.confirmDeletion'
                     namespaceSelector:
                       description: Restricts the group to the namespaces in the scope that match this selector. Defaults to
                         all of them.
@@ -1267,7 +1277,10 @@ spec:
                               description: '`Immediate` if the target does not wait for waves.'
                               type: string
                             confirmDeletion:
-                              description: True if the deletion of the target needs a confirmation.
+                              description: True if the group asks for a confirmation of each deletion.
+                              type: boolean
+                            disposable:
+                              description: True if the target is deleted without a confirmation, even if it is data.
                               type: boolean
                         account:
                           description: The ServiceAccount that was last used for the target, as `namespace/name`.
