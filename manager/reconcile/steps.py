@@ -222,7 +222,9 @@ class Steps:
     def _check_budget(self, removals: Collection[Decision]) -> BudgetChecked | Entangled:
         """Count the removals against the delete budget. The records of the blocked ones are saved with the first new targets."""
         state = self.state
-        limited = within_budget(self._removal_plan(removals), state.parent, state.records, state.pruned, self.ctx.clock.now())
+        has_left = departures(self.intent, self._plan_ctx.tenancy, self._plan_ctx.reserved)
+        plan = self._removal_plan(removals)
+        limited = within_budget(plan, state.parent, state.records, state.pruned, self.ctx.clock.now(), has_left)
         if self.requested is None:
             state.accept_budget(limited)
         elif concerns_budget(limited, state.records, self.requested):

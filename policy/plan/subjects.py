@@ -5,6 +5,7 @@ from math import inf
 from sys import intern
 from typing import NamedTuple
 
+from apis.intent import Deletion
 from apis.meta import Key, Manifest, text_at
 from apis.record import Record
 from apis.values import value_class
@@ -102,6 +103,11 @@ def recorded_people(applied: Desired, owner: Owner) -> str:
         return ""
     people = set(filter(None, map(_person, applied.manifest.get("subjects") or ())))
     return _joined({person.digest for person in people}) if len(people) <= MAX_RECORDED else ""
+
+
+def revokes_people(record: Record) -> bool:
+    """Whether the removal of this target is known to end the access of a user or a group."""
+    return record.people not in ("", _NO_PEOPLE) and record.policy.deletion is Deletion.REMOVE
 
 
 def loses_people(record: Record, desired: Desired, owner: Owner) -> bool:

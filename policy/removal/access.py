@@ -1,6 +1,6 @@
 """Decides whose access ends in a binding that a reconcile could neither remove nor apply, and describes the access that waits."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 from typing import NamedTuple
@@ -27,7 +27,10 @@ _WAITS = {
     Reason.UNRESOLVED: "the parent cannot render, so it cannot tell who has left: correct the error in the condition Ready",
     Reason.ORPHAN_UNMATCHED: "the group may have changed to deletion: Orphan: correct the error in the condition Ready",
     Reason.NAMESPACE_CORDONED: "Capsule has cordoned the namespace: uncordon its Tenant",
-    Reason.PRUNE_BLOCKED: "the delete budget blocks the removal: confirm it with the digest in the condition PruneBlocked",
+    Reason.PRUNE_BLOCKED: (
+        "the namespace is deselected, and the delete budget blocks the removal: "
+        "confirm it with the digest in the condition PruneBlocked"
+    ),
     Reason.ROLLOUT_PENDING: (
         "the change waits for its wave: set policy.rollout: Immediate in its group; "
         "if the access remains, restore the previous group with that policy, and then repeat the edit"
@@ -81,6 +84,7 @@ class AccessRule:
     inventory: InventoryView
     replacements: Replacements
     now: datetime
+    has_left: Callable[[Record], bool]  # whether the namespace or Tenant of a target is no longer selected
 
     def concerns(self, decision: Decision) -> bool:
         """Whether a binding may still grant access that the parent has withdrawn."""
@@ -125,7 +129,7 @@ class AccessRule:
             cause = Reason.ORPHAN_UNMATCHED
         if not decision.item.known and cause not in _WAITS:
             cause = Reason.UNRESOLVED
-        if cause in _WAITS:
+        if cause in _WAITS and (cause != Reason.PRUNE_BLOCKED or self.has_left(record)):
             return Verdict(waiting=Revocation(withdrawn, cause, _WAITS[cause]))
         if owned_by_client and not record.people:
             return Verdict(waiting=Revocation(withdrawn, Reason.FIELD_TAKEN, _TAKEN))

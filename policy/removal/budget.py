@@ -1,6 +1,6 @@
 """The delete budget: how many of a parent's targets may be pruned within an hour without a user's confirmation."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field, replace
 from datetime import datetime
 from functools import partial
@@ -18,6 +18,7 @@ from policy.plan.decide import Decision, Verb
 from policy.plan.messages.failures import some
 from policy.plan.order import Plan, held_back, in_apply_order
 from policy.plan.records import settle
+from policy.plan.subjects import revokes_people
 from policy.record_index import RecordIndex, indexed
 from policy.removal.confirmations import confirm, confirm_command, how_to_confirm, is_confirmed
 from policy.ssa.payload import digest_of
@@ -64,16 +65,19 @@ def limit(
     expired: str,
     now: float,
     command: str = "",
+    has_left: Callable[[Record], bool] = lambda _record: False,
 ) -> LimitedPlan:
-    """Block the removals of a plan if they exceed the budget. The arguments are those of `budget`.
+    """Block the removals of a plan if they exceed the budget. The other arguments are those of `budget`.
 
+    The bindings of people count only in a namespace that `has_left` the scope, as after a mistake in a selector.
     A confirmation is stored in its records. It therefore lasts until its last removal is done, even if that takes several
     reconciles, and if the user confirms further removals meanwhile. Removing the annotation withdraws it.
     """
     has_confirmation = confirmed != expired and bool(confirmed)
     recorded = {decision.key: decision.item.record for decision in plan.removals if decision.item.record is not None}
     confirmed_keys = {key for key, record in recorded.items() if has_confirmation and _is_confirmed_by(record, confirmed)}
-    harmless = {key for key, record in recorded.items() if is_harmless(record) and not is_blocked(record)}
+    exempt = (record for record in recorded.values() if is_harmless(record) or (revokes_people(record) and not has_left(record)))
+    harmless = {record.key for record in exempt if not is_blocked(record)}
     removals = [decision for decision in plan.removals if decision.key not in confirmed_keys and decision.key not in harmless]
     plan = plan.having(_confirmed(decision) if decision.key in confirmed_keys else decision for decision in plan.decisions)
 
@@ -174,6 +178,11 @@ def _excess(planned: int, total: int, removed: int, what: str) -> str:
     return f"{planned} of {total} {what} ({removed} were within the last hour), more than the budget of {FLOOR} and {SHARE:.0%}"
 
 
+def uses_budget(record: Record | None) -> bool:
+    """Whether a completed removal leaves less of the budget for later ones."""
+    return not is_harmless(record) and not (record is not None and revokes_people(record))
+
+
 def deletes_data(decision: Decision) -> bool:
     """Whether a decision deletes a target that may contain data."""
     return decision.verb == Verb.REMOVE and has_data(decision.item.record)
@@ -198,13 +207,17 @@ def _identity(removal: Decision) -> tuple[str, ...]:
 
 
 def within_budget(
-    plan: Plan, parent: Parent, records: Mapping[Key, Record], recent: Sequence[Pruned], now: datetime
+    plan: Plan,
+    parent: Parent,
+    records: Mapping[Key, Record],
+    recent: Sequence[Pruned],
+    now: datetime,
+    has_left: Callable[[Record], bool],
 ) -> LimitedPlan:
     """`limit` with the confirmation of this parent, if its kind has a budget."""
     if not parent.kind.prune_budget or not plan.removals:
         return LimitedPlan(plan)
     confirmed = parent.annotations.get(CONFIRM_PRUNE, "")
     expired = parent.status.get("expiredConfirmation", "")
-    return limit(
-        plan, records, recent=recent, confirmed=confirmed, expired=expired, now=now.timestamp(), command=confirm_command(parent)
-    )
+    check = partial(limit, recent=recent, confirmed=confirmed, expired=expired, command=confirm_command(parent))
+    return check(plan, records, now=now.timestamp(), has_left=has_left)

@@ -17,6 +17,7 @@ from manager.reconcile.state import pruned_of
 from policy.kube.timestamps import format_time
 from policy.plan.decide import Decision, Verb
 from policy.plan.producers.causes import Cause, Trigger, deleting_tenant
+from policy.plan.producers.departure import departures
 from policy.removal.budget import FLOOR
 from policy.removal.containers import is_container
 from policy.stakater.v1deletion import leave
@@ -78,7 +79,9 @@ async def _predict(probe: Probe, cause: Cause) -> PlannedTarget:
     prediction = replace(prediction, staying=probe.records.keys() - leaving)
     proposal = await propose_nothing(probe.plan_ctx, parent, prediction.records, request)
     if has_budget:
-        proposal = budgeted(proposal, parent, prediction.records, request)
+        deselects = cause.trigger in (Trigger.SELECTION, Trigger.TENANT_DELETION)
+        has_left = departures(parent.intent(), probe.plan_ctx.tenancy, probe.plan_ctx.reserved)
+        proposal = budgeted(proposal, parent, prediction.records, request, lambda record: deselects or has_left(record))
     targets, _ = await prediction.targets(proposal, look)
     (target,) = (each for each in await prediction.with_waits(proposal, targets, look) if each.decision.key == key)
     return while_cordoned(target) if parent.cordoned and not parent.deleting else target

@@ -31,7 +31,7 @@ from manager.reconcile.planning.plan_context import PlanRequest
 from manager.reconcile.planning.planner import Proposal, plan_units
 from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.timestamps import format_time, parse_time
-from policy.plan.changes import is_harmless, is_withdrawn_by_team, with_pending_change
+from policy.plan.changes import is_withdrawn_by_team, with_pending_change
 from policy.plan.decide import PRUNES, Decision, Verb
 from policy.plan.order import Plan
 from policy.plan.records import pending_record
@@ -39,7 +39,7 @@ from policy.plan.sources.settling import is_rewrite, unsettled
 from policy.plan.writing.backoff import STALE_STEP, backoff, repair_delay
 from policy.plan.writing.conflicts import TRIED
 from policy.plan.writing.contest import contested, is_repair
-from policy.removal.budget import deletes_data
+from policy.removal.budget import deletes_data, uses_budget
 
 MAX_ATTEMPTS = 3
 """How many times one reconcile plans a target that keeps changing concurrently."""
@@ -179,7 +179,7 @@ class _Outcomes:
         self.unsent.discard(decision.key)
         self.outages += isinstance(outcome.problem, Unavailable)
         has_pruned = outcome.wrote and decision.verb in PRUNES
-        if has_pruned and not is_harmless(decision.item.record):
+        if has_pruned and uses_budget(decision.item.record):
             self.pruned += not is_withdrawn_by_team(decision.item.record)
             self.data += deletes_data(decision)
 

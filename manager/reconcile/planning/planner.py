@@ -92,14 +92,16 @@ async def propose(
     plan_ctx: PlanContext, parent: Parent, records: Mapping[Key, Record], request: PlanRequest, intent: Intent | None = None
 ) -> Proposal:
     """`plan_units` within the delete budget, for a preview. `intent` replaces the parent's own."""
-    return budgeted(
-        await plan_units(plan_ctx, parent, intent or parent.intent(), indexed(records), request, {}), parent, records, request
-    )
+    intent = intent or parent.intent()
+    proposal = await plan_units(plan_ctx, parent, intent, indexed(records), request, {})
+    return budgeted(proposal, parent, records, request, departures(intent, plan_ctx.tenancy, plan_ctx.reserved))
 
 
-def budgeted(proposal: Proposal, parent: Parent, records: Mapping[Key, Record], request: PlanRequest) -> Proposal:
+def budgeted(
+    proposal: Proposal, parent: Parent, records: Mapping[Key, Record], request: PlanRequest, has_left: Callable[[Record], bool]
+) -> Proposal:
     """The proposal with the removals blocked that exceed the delete budget."""
-    limited = within_budget(proposal.plan, parent, records, request.recent, request.now)
+    limited = within_budget(proposal.plan, parent, records, request.recent, request.now, has_left)
     return replace(proposal, plan=limited.plan, prune_message=limited.message)
 
 
@@ -308,7 +310,7 @@ async def propose_outside(
     proposal = await propose_nothing(plan_ctx, parent, records, replace(request, only=outside))
     inside = (removal for removal in others if not any(removal.key in keys for keys in (outside, kept, movable)))
     plan = proposal.plan.having((*proposal.plan.decisions, *inside))
-    return budgeted(replace(proposal, plan=plan, kept_records=kept), parent, records, request)
+    return budgeted(replace(proposal, plan=plan, kept_records=kept), parent, records, request, has_left)
 
 
 def _last_account(parent: Parent, records: Mapping[Key, Record], accounts: Accounts) -> Identity | None:

@@ -178,7 +178,7 @@ async def revoke_early(ctx: ReconcileContext, state: ParentState, save: Save, st
     forecast = await forecast_bindings(ctx, state)
     removals = Plan(forecast.owner, tuple(forecast.removals))
     if not state.parent.deleting:
-        removals = within_budget(removals, state.parent, state.records, state.pruned, ctx.clock.now()).plan
+        removals = within_budget(removals, state.parent, state.records, state.pruned, ctx.clock.now(), forecast.has_left).plan
     # The steps record the removals that wait. These decisions may be older, and would overwrite those records.
     due = removals.having(removal for removal in removals.decisions if not forecast.postponed(removal))
     unfinished, result = await prune_bindings_of_people(ctx, state, forecast, due, save, stopped)

@@ -6,8 +6,9 @@ from dataclasses import replace
 
 import orjson
 
+from apis.kind import Parent
 from apis.meta import Key, Manifest
-from apis.problems import Forbidden, ImpersonationDenied, Problem, Stale
+from apis.problems import Forbidden, ImpersonationDenied, Invalid, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.common.logs import logger
@@ -22,6 +23,7 @@ from manager.reconcile.state import WHOLE, ParentState
 from policy.kube.contents import is_binding
 from policy.plan.decide import PRUNES, Decision, Item, Owner, Verb
 from policy.plan.messages.failures import some
+from policy.plan.producers.departure import departures
 from policy.plan.subjects import (
     EDITOR,
     Person,
@@ -69,7 +71,8 @@ async def revoke(
     """End the access that need not wait. Returns the withdrawn access that remains."""
     if not bindings or not state.parent.traits.has_groups:
         return {}, Result()
-    rule = AccessRule(state.for_gates(), replacements_in(state, bindings), ctx.clock.now())
+    plan_ctx = ctx.scheduler.plan_context(state.parent)
+    rule = AccessRule(state.for_gates(), replacements_in(state, bindings), ctx.clock.now(), _departures(plan_ctx, state.parent))
     concerned = {binding.decision.key: binding for binding in bindings if rule.concerns(binding.decision)}
     try:
         subjects = await read_subjects(ctx.cluster, owner, (binding.decision for binding in concerned.values()))
@@ -77,7 +80,7 @@ async def revoke(
         logger().warning("bindings not read", parent=str(state.parent), reason=str(problem.reason), message=str(problem))
         return {key: state.revocations[key] for key in concerned if key in state.revocations}, Result({WHOLE: SHORT_WAIT})
 
-    verdicts, shared = await judge_access(ctx.scheduler.plan_context(state.parent), rule, concerned, subjects)
+    verdicts, shared = await judge_access(plan_ctx, rule, concerned, subjects)
     waiting = {key: verdict.waiting for key, verdict in verdicts.items() if verdict.waiting}
     ending = [(concerned[key].decision, verdict.ending) for key, verdict in verdicts.items() if verdict.ending]
     failed = await _remove_people(ctx, state, owner, ending)
@@ -85,6 +88,13 @@ async def revoke(
     # No event ends a handover, and none shows that another parent has stopped naming a person.
     transferred = (key for key, revocation in waiting.items() if revocation.reason == Reason.HANDOVER_PENDING)
     return waiting | failed, Result({concerned[key].decision.source.unit: SHORT_WAIT for key in (*failed, *transferred, *shared)})
+
+
+def _departures(plan_ctx: PlanContext, parent: Parent) -> Callable[[Record], bool]:
+    try:
+        return departures(parent.intent(), plan_ctx.tenancy, plan_ctx.reserved)
+    except Invalid:  # the status reports it, and such a spec selects nothing for certain
+        return lambda _record: True
 
 
 async def judge_access(

@@ -19,7 +19,7 @@ from tests.support.pruning import NOW, Scene
 
 def rule(recorded=OLD, **facts):
     known = evidence(**{"records": RecordIndex({recorded.key: recorded})} | facts)
-    return AccessRule(known.inventory, known.applies.replacements, known.now)
+    return AccessRule(known.inventory, known.applies.replacements, known.now, known.applies.has_left)
 
 
 def decision(desired=None, recorded=OLD, **facts):

@@ -123,7 +123,7 @@ def test_an_interrupted_removal_does_not_ask_for_its_confirmation_again() -> Non
 def test_without_the_annotation_only_a_permit_removes_most_of_its_targets(kind: str, staying: int, removed: int) -> None:
     confirmed = limited(inventory(16), confirmed=DIGEST).plan
     records = inventory(16) | inventory(staying, "staying")
-    assert len(within_budget(confirmed, parent(kind=kind), records, (), pruning.NOW).plan.removals) == removed
+    assert len(within_budget(confirmed, parent(kind=kind), records, (), pruning.NOW, bool).plan.removals) == removed
 
 
 @pytest.mark.parametrize(

@@ -177,11 +177,11 @@ def test_without_a_delete_budget_a_confirmation_ends_with_its_generation():
 def test_the_delete_budget_accepts_the_annotation_until_it_has_expired():
     records = index(*(record(want(f"target-{number}")) for number in range(11)))
     plan = Plan(OWNER, tuple(decide(item(None, live(hold()), known), OWNER) for known in records.values()))
-    digest = within_budget(plan, parent(), records, (), NOW).message.rpartition("=")[2]
+    digest = within_budget(plan, parent(), records, (), NOW, bool).message.rpartition("=")[2]
 
     def allowed(**status):
         annotated = parent(annotations={CONFIRM_PRUNE: digest}, status=status)
-        return len(within_budget(plan, annotated, records, (), NOW).plan.removals)
+        return len(within_budget(plan, annotated, records, (), NOW, bool).plan.removals)
 
     assert allowed() == allowed(expiredConfirmation="") == 11
     assert allowed(expiredConfirmation=digest) == 0
