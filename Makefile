@@ -118,10 +118,10 @@ crds: $(READY) ## Generate deploy/crds from the models
 
 # A chart cannot read files outside its folder, so it has copies of the manifests. The wheel does not contain deploy either, so
 # the examples get a copy of the roles that they bind.
-chart: ## Copy deploy/crds, deploy/manager and deploy/families into the Helm chart
+chart: ## Copy the manifests in deploy into the Helm chart
 	rm -rf deploy/chart/files
 	mkdir -p deploy/chart/files
-	cp -R deploy/crds deploy/manager deploy/families deploy/chart/files/
+	cp -R deploy/accounts-namespace.yaml deploy/crds deploy/manager deploy/families deploy/chart/files/
 	rm deploy/chart/files/manager/namespace.yaml
 	find deploy/chart/files -name kustomization.yaml -delete
 	cp deploy/manager/roles-users.yaml deploy/manager/restarter.yaml manager/client/examples/
@@ -135,7 +135,7 @@ site: $(READY) ## Build the manual as a web site in the folder site; a broken li
 	NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build --strict $(ARGS)
 
 # The chart and install.yaml refer to the image $(IMAGE):$(VERSION).
-dist: $(READY) ## Build the wheel, the sdist, the chart, install.yaml, the JSON schemas and their checksums in dist
+dist: $(READY) ## Build the wheel, the sdist, the chart, the manifests, the JSON schemas and their checksums in dist
 	@set -e; work=$$(mktemp -d); trap 'rm -rf "$$work"' EXIT; out="$$work/out"; \
 	$(BIN)/python -m hatchling build --directory "$$out"; \
 	cp -R deploy/chart deploy/manager "$$work"; cp LICENSE "$$work/chart"; \
@@ -144,6 +144,7 @@ dist: $(READY) ## Build the wheel, the sdist, the chart, install.yaml, the JSON 
 	sed 's|^  newTag: .*|  newName: $(IMAGE)\n  newTag: $(VERSION)|' deploy/manager/kustomization.yaml > "$$work/manager/kustomization.yaml"; \
 	for crd in deploy/crds/*.yaml; do cat "$$crd"; echo ---; done > "$$out/install.yaml"; \
 	"$(KUBECTL)" kustomize "$$work/manager" >> "$$out/install.yaml"; \
+	cp deploy/accounts-namespace.yaml "$$out"; \
 	$(BIN)/python -m manager.cli schemas "$$work/schemas" >/dev/null; \
 	tar -czf "$$out/copyhold-schemas-$(VERSION).tar.gz" -C "$$work" schemas; \
 	(cd "$$out"; shasum -a 256 * > ../SHA256SUMS); \

@@ -30,7 +30,7 @@ from manager.transport.endpoint import Response
 from tests.realserver.access import Access
 from tests.realserver.server import free_ports
 from tests.support.controller import endpoint
-from tests.support.controller_rbac import ACCOUNT, NAMESPACE
+from tests.support.controller_rbac import ACCOUNT, NAMESPACE, unlimited_base
 from tests.support.tether import tethered
 
 NAMESPACES = Resource("", "v1", "Namespace", "namespaces", namespaced=False)
@@ -164,9 +164,12 @@ class Stand:
         """Create the CRDs, the controller's RBAC, a cluster-admin ServiceAccount, and a Tenant with its namespaces."""
         crds, folder = self.tree / "deploy/crds", self.tree / "deploy/manager"
         listed = yaml.safe_load((folder / "kustomization.yaml").read_text())["resources"]
-        for file in (*sorted(crds.glob("*.yaml")), *(folder / name for name in listed)):
+        accounts = self.tree.glob("deploy/accounts-namespace.yaml")  # earlier releases have it in the base
+        for file in (*sorted(crds.glob("*.yaml")), *accounts, *(folder / name for name in listed)):
             for manifest in yaml.load_all(file.read_text(), yaml.CSafeLoader):
                 await self.apply(manifest)
+        for manifest in unlimited_base()[-2:]:  # the role and the binding that lift the limit on impersonation
+            await self.apply(manifest)
         await self.apply(manifest_of("v1", "Namespace", RUNNER.namespace))
         await self.apply(manifest_of("v1", "ServiceAccount", RUNNER.name, namespace=RUNNER.namespace))
         binding = manifest_of("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", "bench-runner")

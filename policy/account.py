@@ -21,7 +21,8 @@ class Accounts:
 
     `default` is for cluster-scoped parents. `allowed` may be used although they are in a guarded namespace. `families` has one
     shared ServiceAccount for each API group whose objects cannot name one. `impersonation` describes the controller's
-    RBAC, as NAMESPACE/NAME, NAMESPACE/* and */NAME. It is empty if no limit is known.
+    RBAC, as NAMESPACE/NAME, NAMESPACE/* and */NAME. It is empty if no limit is known. With `enforced`, the limit
+    also applies if RBAC allows more: the controller of `copyhold up` is an administrator.
     """
 
     default: Identity | None = None
@@ -29,6 +30,7 @@ class Accounts:
     allowed: frozenset[Identity] = field(default_factory=frozenset)
     families: Mapping[Family, Identity] = field(default_factory=dict)
     impersonation: tuple[str, ...] = ()
+    enforced: bool = False
 
     @property
     def guarded(self) -> frozenset[str]:
@@ -48,6 +50,10 @@ class Accounts:
     def may_impersonate(self, account: Identity) -> bool:
         """Whether the known limit includes this ServiceAccount. A role of the administrator's own can allow others."""
         return not self.impersonation or self.lists(account) or f"*/{account.name}" in self.impersonation
+
+    def refuses(self, account: Identity) -> bool:
+        """Whether the controller must not impersonate this ServiceAccount, whatever RBAC allows."""
+        return self.enforced and not self.may_impersonate(account)
 
 
 def account(intent: Intent, namespace: str, accounts: Accounts) -> Identity:
@@ -146,6 +152,8 @@ def impersonation_denial(account: Identity, home: str, accounts: Accounts, field
     allow = f"ask an administrator to add {named} to the chart value impersonation.serviceAccounts"
     if not accounts.impersonation:  # the roles may not be the chart's
         allow = "grant it the verbs get and impersonate on that ServiceAccount (chart value `impersonation`)"
+    if accounts.enforced:
+        allow = f"restart `copyhold up` with --may-impersonate {named}"
     remedy = f"{other} and run `copyhold apply`, or {allow}" if other else allow
     return advised(f"the controller may not impersonate ServiceAccount {named}", remedy)
 

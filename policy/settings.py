@@ -80,6 +80,7 @@ class ControllerSettings:
             frozenset(given.get("allowed_accounts", self.accounts.allowed)),
             {**self.accounts.families, **by_family(given.get("template_account"), given.get("template_v2_account"))},
             tuple(given.get("impersonation", self.impersonation)),
+            self.accounts.enforced,
         )
         return replace(self, accounts=accounts, explicit=self.explicit.union(given), **plain)
 

@@ -44,16 +44,15 @@ rbac:
   # and run `copyhold uninstall` before `helm uninstall`, or active permits do not end.
   create: true
 
-# Limits the ServiceAccounts that the controller may impersonate. By default it may impersonate all, and so has the permissions
-# of a cluster administrator. The ServiceAccounts in other values of this chart are always allowed. See docs/guides/install.md.
-# values-production.yaml sets the recommended limit.
+# The ServiceAccounts that the controller may impersonate, and that parents can therefore use. Those in other values of this chart
+# are always allowed. Helm replaces lists, so repeat these entries when you add one. See docs/guides/install.md.
 impersonation:
-  # Applies the limit even if both lists are empty.
-  limited: false
   # Allows all ServiceAccounts of these namespaces. The namespaces must exist.
-  namespaces: []
+  # A GlobalTenantResource or a global permit template names a ServiceAccount in copyhold-accounts with `{name: NAME}`.
+  namespaces: [copyhold-accounts]
   # Allows single ServiceAccounts, as NAMESPACE/NAME. The namespaces must exist. "*/NAME" allows that name in every namespace.
-  serviceAccounts: []
+  # "*/*" switches the limit off, and so gives the controller the permissions of a cluster administrator.
+  serviceAccounts: ["*/copyhold-runner"]
 
 # The ServiceAccount that Copyhold impersonates for a GlobalTenantResource or a global permit template that names none.
 # Anyone who can edit those resources can use its permissions. If there is no default, they report AccountMissing.
@@ -145,9 +144,9 @@ permits:
   kinds:
   - apiGroup: rbac.authorization.k8s.io
     resources: [roles, rolebindings, clusterroles, clusterrolebindings]
-  # Grants the controller the verb `bind`. Without it, only the permit's ServiceAccount can empty a binding that a finalizer blocks.
-  # Also lets the controller end a permit's changes to common built-in kinds itself, such as a quota or a Deployment.
-  # If `impersonation` is limited, `bind` is never granted, and a policy confines the rest to targets.
+  # Lets the controller end a permit's changes to common built-in kinds itself, such as a quota or a Deployment. A policy confines
+  # that to targets. If `impersonation` allows "*/*", there is no such policy, and the controller also gets the verb `bind`.
+  # With that verb, it can empty a binding that a finalizer blocks.
   bind: true
   # The built-in roles (view, edit, admin) that include each permit role. With an empty list, you bind the role yourself.
   roles:
@@ -253,6 +252,7 @@ crds:
 uninstall:
   enabled: true
   # keep: parents and targets stay for a new installation. remove: all parents are deleted, and their targets are pruned.
+  # remove exports the retained permits to ConfigMaps in the release's namespace.
   targets: keep
   # expire: active permits end, and their access is revoked. keep: their access stays until Copyhold is installed again.
   permits: expire

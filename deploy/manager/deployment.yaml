@@ -39,6 +39,9 @@ spec:
         args:
         - run
         - --default-service-account=copyhold-system/distributor
+        - --may-impersonate=copyhold-system/copyhold
+        - --may-impersonate=copyhold-accounts/*
+        - --may-impersonate=*/copyhold-runner
         - --admission-service=copyhold-system/copyhold-admission:443
         - --admission-listen=:9443
         ports:

@@ -1,4 +1,5 @@
-# Installs the controller. Install the CRDs first, and set the image in your own overlay: see docs/guides/install.md.
+# Installs the controller. First apply deploy/crds and deploy/accounts-namespace.yaml.
+# Set the image in your own overlay: see docs/guides/install.md.
 # The Helm chart in deploy/chart is generated from these files.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -11,9 +12,10 @@ images:
   newTag: 0.8.0
 resources:
 - namespace.yaml
-- accounts-namespace.yaml
 - serviceaccount.yaml
 - role-manager.yaml
+- impersonation.yaml
+- controller-policies.yaml
 - role-watch.yaml
 - role-namespace.yaml
 - role-permits.yaml

@@ -49,13 +49,10 @@ rules:
   resources: [records]
   verbs: [update]
 # Impersonating the ServiceAccounts of parents. The extra contains the parent's UID, and proves to admission that a
-# request comes from the controller. The chart value `impersonation` replaces the second rule with narrower ones.
+# request comes from the controller. impersonation.yaml says which ServiceAccounts it may impersonate.
 - apiGroups: [""]
   resources: [serviceaccounts]
   verbs: [get]
-- apiGroups: [""]
-  resources: [serviceaccounts]
-  verbs: [impersonate]
 - apiGroups: [authentication.k8s.io]
   resources: [userextras/copyhold.dev/parent]
   verbs: [impersonate]

@@ -11,8 +11,7 @@ rules:
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [roles, rolebindings, clusterroles, clusterrolebindings]
   verbs: [get, patch, delete]
-# The following rules allow privilege escalation. With limited impersonation, the chart omits the last one, and confines the others
-# to targets with an admission policy.
+# The following rules would allow privilege escalation, so the policy copyhold-controller-targets confines them to targets.
 # The controller puts back the earlier values of the common kinds that it watches, and deletes a permit's NetworkPolicy.
 - apiGroups: [""]
   resources: [configmaps, limitranges, namespaces, persistentvolumeclaims, resourcequotas, serviceaccounts, services]
@@ -38,10 +37,6 @@ rules:
 - apiGroups: [scheduling.k8s.io]
   resources: [priorityclasses]
   verbs: [get, patch]
-# Emptying a binding needs the verb bind. With it, the controller could also add itself to any binding.
-- apiGroups: [rbac.authorization.k8s.io]
-  resources: [roles, clusterroles]
-  verbs: [bind]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -11,10 +11,10 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [copyhold.dev]
-  resources: [tenantresources, resourcepermittemplates, resourcepermits]
+  resources: [resourcepermits]
   verbs: [get, list, watch]
 ---
-# Write TenantResources. Part of `edit`.
+# Write TenantResources, and read local permit templates. Part of `edit`. Both can contain a Secret, so `view` reads neither.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -24,7 +24,10 @@ metadata:
 rules:
 - apiGroups: [copyhold.dev]
   resources: [tenantresources]
-  verbs: [create, update, patch, delete]
+  verbs: [get, list, watch, create, update, patch, delete]
+- apiGroups: [copyhold.dev]
+  resources: [resourcepermittemplates]
+  verbs: [get, list, watch]
 ---
 # Request permits, and end or withdraw one's own. Part of `edit`; bind it by name to users who have less. Reading global templates
 # needs a ClusterRoleBinding; `copyhold permit templates` lists those of a namespace without one.

@@ -38,6 +38,7 @@ from manager.cli.family_options import (
     template_v2_account_option,
     tenants_option,
 )
+from manager.cli.impersonation_option import impersonation_option
 from manager.cli.import_capsule import import_
 from manager.cli.init import init
 from manager.cli.permit.main import permit
@@ -164,6 +165,7 @@ def crds(groups: tuple[str, ...]) -> int:
 @digest_mismatch_option
 @template_steps_option
 @default_account_option
+@impersonation_option
 @namespace_option
 @failing_plainly
 @with_settings()

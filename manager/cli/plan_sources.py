@@ -37,6 +37,7 @@ from manager.cli.family_options import (
     template_v2_account_option,
     tenants_option,
 )
+from manager.cli.impersonation_option import impersonation_option
 from manager.cli.platform_options import platform_option
 from manager.cli.settings_flags import with_settings
 from manager.render.wire import WorkerLimits
@@ -80,7 +81,14 @@ def source_options(command: Callable[..., None]) -> Callable[..., None]:
             raise Misused("--as needs a cluster, but -f alone reads none: add --context")
         command(**given)
 
-    cluster = (files_option, cluster_options, default_account_option, allowed_accounts_option, namespace_option)
+    cluster = (
+        files_option,
+        cluster_options,
+        default_account_option,
+        allowed_accounts_option,
+        impersonation_option,
+        namespace_option,
+    )
     charts = (helm_option, chart_addresses_option, digest_mismatch_option)
     templates = (assumed_family_option, template_account_option, template_v2_account_option, template_steps_option)
     decorated: Callable[..., None] = with_settings(assumed=True)(checked)
@@ -112,7 +120,8 @@ class PlanSources:
         """These options, with the controller's value of each setting that no flag has set. Raises Unavailable."""
         from manager.cli.controller_settings import controller_settings
 
-        return replace(self, controller=await controller_settings(cluster, self.controller))
+        unknown = self.controller.with_defaults(impersonation=())  # only the controller knows the roles of its cluster
+        return replace(self, controller=await controller_settings(cluster, unknown))
 
     @property
     def settings(self) -> ControllerSettings:

@@ -36,6 +36,7 @@ from manager.cli.family_options import (
     template_v2_account_option,
     tenants_option,
 )
+from manager.cli.impersonation_option import impersonation_option
 from manager.cli.platform_options import chosen_preset, platform_option, trusted_roles_option
 from manager.cli.settings_flags import with_settings
 from policy.defaults import ACCOUNT_GRACE, PERMIT_KEEP_FOR, WIDTH, WORKERS
@@ -69,15 +70,6 @@ def _seconds(context: click.Context, param: click.Parameter, text: str) -> float
         return seconds(f"{text}s" if text.replace(".", "", 1).isdigit() else text)
     except ValueError as error:
         raise click.BadParameter(f"{text!r} is not a duration such as 35s, 500ms or 2m", context, param) from error
-
-
-def _impersonation(_context: click.Context, _param: click.Parameter, entries: tuple[str, ...]) -> tuple[str, ...]:
-    from policy.published_settings import IMPERSONATION_ENTRY
-
-    for entry in entries:
-        if not re.fullmatch(IMPERSONATION_ENTRY, entry):
-            raise click.BadParameter(f"{entry!r} is not NAMESPACE/NAME, NAMESPACE/* or */NAME")
-    return entries
 
 
 def _retention(context: click.Context, param: click.Parameter, text: str) -> str:
@@ -126,15 +118,7 @@ def _address() -> str:
 @template_steps_option
 @default_account_option
 @allowed_accounts_option
-@click.option(
-    "--may-impersonate",
-    "impersonation",
-    multiple=True,
-    callback=_impersonation,
-    metavar="NAMESPACE/NAME",
-    help="A ServiceAccount that RBAC lets the controller impersonate, besides those of other flags. One part can be *."
-    " The flag grants nothing: commands and messages use it. Can be repeated. Default: no limit is known.",
-)
+@impersonation_option
 @namespace_option
 @click.option(
     "--listen",

@@ -61,6 +61,7 @@ async def _work(settings: UpSettings, loaded: Load, place: Path) -> None:
             say(f"copyhold: enabled --family {family}, because the files contain its kinds")
         where = endpoint(cluster.url, cluster.ca, cluster.token)
         controller = settings.controller.with_example(loaded.accounts, example_tenants(settings.load))
+        controller = replace(controller, accounts=replace(controller.accounts, enforced=True))
         controller = controller.with_flags(families=controller.families | loaded.families)
         charts = Charts.of(controller, servers=[where.host])
         try:

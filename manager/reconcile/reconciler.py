@@ -194,7 +194,7 @@ async def _impersonation_problem(ctx: ReconcileContext, state: ParentState) -> P
     except Problem:  # `_prepare` reports it
         return None
     fresh = bool(state.request.running) or state.ready[0] == "False"
-    if await ctx.impersonation.is_allowed(identity, ctx.clock.monotonic(), fresh=fresh):
+    if not accounts.refuses(identity) and await ctx.impersonation.is_allowed(identity, ctx.clock.monotonic(), fresh=fresh):
         return None
     choices = accounts if parent.kind.family is Family.NATIVE else Accounts()  # an instance cannot name a ServiceAccount
     message = impersonation_denial(identity, parent.namespace, choices, "spec.serviceAccount")

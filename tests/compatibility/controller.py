@@ -51,6 +51,7 @@ def controller(
         eventually(lambda stored=stored: established(api.get(stored).body))
     flags = [f"--kubeconfig={kubeconfig}", "--single-replica", "--listen=", "--admission-url=https://127.0.0.1:0", "--log-json"]
     flags += ["--template-service-account=platform/runner", *(more or [f"--notification-secret={RECEIVER}"])]
+    flags += ["--may-impersonate=*/*"] if source == ROOT else []
     command = tethered(sys.executable, "-m", "manager.cli", "run", *flags, *(f"--family={each}" for each in families))
     with TemporaryDirectory() as scratch, Path(scratch, "log").open("w") as output:
 

@@ -1,4 +1,4 @@
-"""The chart and the kustomize base create the namespace `copyhold-accounts`, and an uninstall keeps it."""
+"""The chart and a file of its own create the namespace `copyhold-accounts`, and an uninstall keeps it."""
 
 import re
 import subprocess
@@ -20,7 +20,6 @@ from tests.support.helm import CHART, Helm, named
 from tests.support.manifests import manifests_in
 from tests.support.timeouts import scaled
 
-PRODUCTION = CHART / "values-production.yaml"
 ACCOUNTS = ref("v1", "Namespace", ACCOUNTS_NAMESPACE)
 ACCOUNT = ref("v1", "ServiceAccount", "baseline", ACCOUNTS_NAMESPACE)
 INSTALL_GUIDE = (DOCS / "guides/install.md").read_text()
@@ -34,9 +33,9 @@ class Site:
     helm: Helm
 
     def install(self, release: str = "copyhold") -> subprocess.CompletedProcess[str]:
-        """Install or upgrade a release with the production values. The CRDs would only make that slower."""
+        """Install or upgrade a release. The CRDs would only make that slower."""
         place = ("--namespace", NAMESPACE, "--create-namespace", "--install")
-        return self.helm.run("upgrade", release, str(CHART), *place, "-f", str(PRODUCTION), "--set=crds.install=false")
+        return self.helm.run("upgrade", release, str(CHART), *place, "--set=crds.install=false")
 
     def installed(self, release: str = "copyhold") -> None:
         """Run an installation that must succeed."""
@@ -61,8 +60,8 @@ def site(server: Access, helm: Helm, tmp_path: Path) -> Iterator[Site]:
         yield Site(api, Helm(helm.program, tmp_path, own.access.kubeconfig(tmp_path / "administrator")))
 
 
-def test_the_base_has_the_labels_of_the_installer_and_no_gitops_tool_deletes_it() -> None:
-    manifest = yaml.safe_load((ROOT / "deploy/manager/accounts-namespace.yaml").read_text())
+def test_the_file_has_the_labels_of_the_installer_and_no_gitops_tool_deletes_it() -> None:
+    manifest = yaml.safe_load((ROOT / "deploy/accounts-namespace.yaml").read_text())
     assert manifest["metadata"].pop("annotations") == {
         "argocd.argoproj.io/sync-options": "Delete=false,Prune=false",
         "helm.sh/resource-policy": "keep",
@@ -71,9 +70,9 @@ def test_the_base_has_the_labels_of_the_installer_and_no_gitops_tool_deletes_it(
     assert manifest == namespace_manifest()
 
 
-def test_the_guide_shows_the_production_values() -> None:
+def test_the_guide_shows_the_default_limit() -> None:
     shown = [yaml.safe_load(block.text) for block in blocks(INSTALL_GUIDE) if block.text.startswith("# values.yaml")]
-    assert yaml.safe_load(PRODUCTION.read_text()) in shown
+    assert {"impersonation": yaml.safe_load((CHART / "values.yaml").read_text())["impersonation"]} in shown
 
 
 @pytest.mark.e2e
@@ -84,9 +83,9 @@ def test_the_release_cannot_be_in_the_accounts_namespace(helm: Helm) -> None:
 
 
 @pytest.mark.e2e
-def test_a_fresh_release_with_the_production_values_creates_the_namespace_and_keeps_it(site: Site) -> None:
+def test_a_fresh_release_creates_the_namespace_and_keeps_it(site: Site) -> None:
     api = site.api
-    notes = site.helm.said("install", "copyhold", str(CHART), "-n", NAMESPACE, "--create-namespace", "-f", str(PRODUCTION))
+    notes = site.helm.said("install", "copyhold", str(CHART), "-n", NAMESPACE, "--create-namespace")
     assert "copyhold-runner" in notes
     api.create(ACCOUNT).expect(201)
     for namespace, name in ((ACCOUNTS_NAMESPACE, "baseline"), ("shop", "copyhold-runner"), (NAMESPACE, "distributor")):
@@ -153,7 +152,7 @@ def test_the_kubectl_commands_of_the_guide_keep_the_namespace_until_its_bindings
     guide = (DOCS / "guides/uninstall.md").read_text()
     (uninstall,) = re.findall(r"^kubectl delete -k .*", guide, re.MULTILINE)
     (cleanup,) = (block.text for block in blocks(guide) if f"delete namespace {ACCOUNTS_NAMESPACE}" in block.text)
-    run("kubectl apply -k deploy/manager")
+    run("kubectl apply -f deploy/accounts-namespace.yaml; kubectl apply -k deploy/manager")
     site.api.create(ACCOUNT).expect(201)
     labels = {"earlier": "app.kubernetes.io/managed-by=copyhold-rbac", "in-a-chart": "copyhold.dev/generated=true"}
     for name, label in labels.items():

@@ -16,9 +16,10 @@ from manager.cli.commands import run
 from manager.render.helm.binary import HelmLimits
 from manager.render.helm.pull.job import PullLimits
 from manager.render.wire import WorkerLimits
+from policy.defaults import IMPERSONATION
 from policy.memory import MIB, Budget, Share, divide
 from tests.compatibility.recordings import each_release
-from tests.deploy.values import CONSOLE, EVERYTHING, LEAST, SETS
+from tests.deploy.values import CONSOLE, EVERYTHING, LEAST, SETS, UNLIMITED
 from tests.helm.assets import HELM, MODULE
 from tests.support.deploy.rendered import args, container, key
 from tests.support.helm import CHART, Helm, Manifest, is_hook, named
@@ -65,6 +66,7 @@ def built(kubectl: Path, folder: Path, components: list[str]) -> list[Manifest]:
 def test_chart_files_are_up_to_date(folder: str) -> None:
     left_out = {"kustomization.yaml", "namespace.yaml"}
     assert texts(CHART / "files" / folder) == texts(DEPLOY / folder, left_out), "deploy/chart/files is stale: make chart"
+    assert (CHART / "files/accounts-namespace.yaml").read_text() == (DEPLOY / "accounts-namespace.yaml").read_text()
 
 
 @pytest.mark.parametrize("folder", [DEPLOY / "manager", *FAMILIES], ids=lambda folder: folder.name)
@@ -89,12 +91,12 @@ EVERY = ["stakater-v1", "stakater-legacy", "stakater-v2"]
 def test_chart_and_kustomize_base_render_the_same_objects(
     helm: Helm, kubectl: Path, tmp_path: Path, families: list[str], components: list[str]
 ) -> None:
-    """The comparison omits the release's namespace, the CRDs, the hooks and Helm's own labels."""
+    """The comparison omits the namespaces, the CRDs, the hooks and Helm's own labels."""
     base = {key(each): each for each in built(kubectl, tmp_path, components) if key(each) != ("Namespace", "", "copyhold-system")}
     chart = {}
     tenants = {"tenants": "capsule"} if "capsule" in components else {}
     for each in helm.rendered({"crds": {"install": False}, "families": families, **tenants}):
-        if is_hook(each):
+        if is_hook(each) or each["kind"] == "Namespace":
             continue
         for label in HELMS_OWN:
             del each["metadata"]["labels"][label]
@@ -586,5 +588,5 @@ def test_the_controller_knows_its_limit_of_impersonation(helm: Helm) -> None:
 
     limit = {"impersonation": {"namespaces": ["platform"], "serviceAccounts": ["*/runner"]}}
     assert entries(limit) == ["tools/copyhold", "platform/*", "*/runner"]
-    assert entries({"impersonation": {"limited": True}}) == ["tools/copyhold"]
-    assert entries({}) == entries(limit | {"rbac": {"create": False}}) == []
+    assert entries({}) == ["tools/copyhold", *IMPERSONATION]
+    assert entries(UNLIMITED) == entries(limit | {"rbac": {"create": False}}) == ["*/*"]

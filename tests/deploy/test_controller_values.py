@@ -10,10 +10,12 @@ from apis.intent import Family
 from apis.kind import EVERY, NATIVE
 from manager.admission.sync import policies
 from tests.deploy.values import EVERYTHING, LIMITED
+from tests.support.controller_rbac import CONTROLLER_POLICIES, FOLDER, UNLIMITED
 from tests.support.helm import CHART, Helm, Manifest, named
 
 RBAC = "rbac.authorization.k8s.io/v1"
 HOME = "copyhold-system"
+NO_LISTS = {"impersonation": {"namespaces": [], "serviceAccounts": []}}
 
 
 def pod_of(manifests: list[Manifest]) -> Manifest:
@@ -48,18 +50,16 @@ def test_the_roles_name_exactly_the_admission_policies_of_the_controller(family:
 @pytest.mark.parametrize(
     ("values", "allowed"),
     [
-        ({"impersonation": {"limited": True}}, {f"{HOME}/distributor"}),
-        (
-            yaml.safe_load((CHART / "values-production.yaml").read_text()),
-            {f"{HOME}/distributor", "copyhold-accounts/*", "*/copyhold-runner"},
-        ),
+        (NO_LISTS, {f"{HOME}/distributor"}),
+        ({"impersonation": None}, {f"{HOME}/distributor"}),
+        ({}, {f"{HOME}/distributor", "copyhold-accounts/*", "*/copyhold-runner"}),
         (
             {"impersonation": {"namespaces": ["a", "123"], "serviceAccounts": ["b/x", "b/no", "*/z"]}},
             {f"{HOME}/distributor", "a/*", "123/*", "b/x", "b/no", "*/z"},
         ),
         (
             {
-                "impersonation": {"limited": True},
+                **NO_LISTS,
                 "defaultServiceAccount": {"existing": "platform/default"},
                 "allowServiceAccounts": ["kube-system/replicator"],
                 "families": sorted(str(family) for family in EVERY - NATIVE),
@@ -75,8 +75,30 @@ def test_limited_impersonation_allows_only_the_configured_service_accounts(helm:
 
 
 @pytest.mark.soak
-def test_impersonation_is_not_limited_by_default(helm: Helm) -> None:
-    assert granted(helm.rendered(), "impersonate", "serviceaccounts") == {"*/*", f"{HOME}/copyhold-restarter"}
+@pytest.mark.parametrize(
+    "value", [{"serviceAccounts": ["*/*"]}, NO_LISTS["impersonation"] | {"limited": False}], ids=["switched off", "reused"]
+)
+def test_without_the_limit_the_controller_has_the_permissions_of_the_test_fixtures(helm: Helm, value: Manifest) -> None:
+    rendered = helm.rendered({"impersonation": value})
+    assert granted(rendered, "impersonate", "serviceaccounts") == {"*/*", f"{HOME}/copyhold-restarter"}
+    rules = [
+        rule for name in ("copyhold-manager", "copyhold-permit-removal") for rule in named(rendered, "ClusterRole", name)["rules"]
+    ]
+    assert all(rule in rules for rule in UNLIMITED["rules"])
+    assert not {each["metadata"]["name"] for each in rendered} & {each["metadata"]["name"] for each in CONTROLLER_POLICIES}
+
+
+def test_the_policy_for_targets_confines_each_write_to_a_common_kind() -> None:
+    role = next(yaml.safe_load_all((FOLDER / "role-permits.yaml").read_text()))
+    operations = {"patch": "UPDATE", "delete": "DELETE"}
+    writes = [
+        (rule["apiGroups"], rule["resources"], [operations[verb] for verb in rule["verbs"] if verb != "get"])
+        for rule in role["rules"][1:]
+    ]
+    policy = named(CONTROLLER_POLICIES, "ValidatingAdmissionPolicy", "copyhold-controller-targets")
+    assert [
+        (rule["apiGroups"], rule["resources"], rule["operations"]) for rule in policy["spec"]["matchConstraints"]["resourceRules"]
+    ] == writes
 
 
 @pytest.mark.soak
@@ -89,6 +111,8 @@ def test_every_reference_to_the_service_account_uses_its_name(helm: Helm, create
     flows = [each["spec"]["rules"][0] for each in rendered if each["kind"] == "FlowSchema"]
     subjects += [subject["serviceAccount"] for flow in flows for subject in flow["subjects"]]
     assert pod_of(rendered)["serviceAccountName"] == "123"
+    policies = str([each for each in rendered if each["kind"] == "ValidatingAdmissionPolicy"])
+    assert (f"{HOME}:123'" in policies.replace("\\", ""), f"{HOME}:copyhold'" in policies.replace("\\", "")) == (True, False)
     assert "copyhold" not in {*accounts, *(subject["name"] for subject in subjects)}
     assert granted(rendered, "update", "leases", "123") == {f"{HOME}/*"}
     assert ("123" in accounts) is create

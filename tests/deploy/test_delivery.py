@@ -1,4 +1,4 @@
-"""kubectl, kustomize and Helm install, edit, revert and remove parents with their roles, under the production values."""
+"""kubectl, kustomize and Helm install, edit, revert and remove parents with their roles, in a default installation."""
 
 import json
 import subprocess
@@ -53,10 +53,7 @@ def site(server, helm, tmp_path_factory):
     folder = tmp_path_factory.mktemp("delivery")
     with beside(server) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
         kubeconfig = own.access.kubeconfig(folder / "administrator")
-        values = ("--values", str(CHART / "values-production.yaml"))
-        Helm(helm.program, folder, kubeconfig).said(
-            "install", "copyhold", str(CHART), "-n", NAMESPACE, "--create-namespace", *values
-        )
+        Helm(helm.program, folder, kubeconfig).said("install", "copyhold", str(CHART), "-n", NAMESPACE, "--create-namespace")
         eventually(lambda: api.list(VERSION, "GlobalTenantResource").expect(200))
         pod = api.get(ref("apps/v1", "Deployment", "copyhold", NAMESPACE)).expect(200).body["spec"]["template"]["spec"]
         # No Pod runs behind the Service.

@@ -15,7 +15,6 @@ import yaml
 from apis.kind import kinds
 from apis.meta import ACCOUNTS_NAMESPACE
 from policy.accounts_namespace import is_accounts_namespace
-from tests.compatibility.recordings import files_in
 from tests.deploy.image import ROOT, make_dist
 from tests.docs.console import Terminal, sections
 from tests.support.deploy.version import VERSION
@@ -36,7 +35,7 @@ def dist(helm: Helm, kubectl: Path, tmp_path_factory: pytest.TempPathFactory) ->
 
 def test_the_checksums_cover_exactly_the_files_of_this_version(dist: Path) -> None:
     listed = {name: digest for digest, name in map(str.split, (dist / "SHA256SUMS").read_text().splitlines())}
-    names = (WHEEL, SDIST, CHART, "install.yaml", f"copyhold-schemas-{VERSION}.tar.gz")
+    names = (WHEEL, SDIST, CHART, "install.yaml", "accounts-namespace.yaml", f"copyhold-schemas-{VERSION}.tar.gz")
     assert listed == {name: sha256((dist / name).read_bytes()).hexdigest() for name in names}
     assert {path.name for path in dist.iterdir()} == {*listed, "SHA256SUMS"}
 
@@ -50,14 +49,10 @@ def test_the_chart_and_the_manifests_use_the_given_image(dist: Path, helm: Helm)
         assert crds == {kind.crd_name for kind in kinds()}
 
 
-def test_the_chart_has_the_production_values(dist: Path) -> None:
-    values = files_in(dist / CHART)["copyhold/values-production.yaml"]
-    assert values == (ROOT / "deploy/chart/values-production.yaml").read_bytes()
-
-
-def test_install_yaml_creates_the_accounts_namespace(dist: Path) -> None:
+def test_the_accounts_namespace_has_a_file_of_its_own(dist: Path) -> None:
     manifests = [each for each in yaml.load_all((dist / "install.yaml").read_text(), yaml.CSafeLoader) if each]
-    assert is_accounts_namespace(named(manifests, "Namespace", ACCOUNTS_NAMESPACE))
+    assert ACCOUNTS_NAMESPACE not in [each["metadata"]["name"] for each in manifests if each["kind"] == "Namespace"]
+    assert is_accounts_namespace(yaml.safe_load((dist / "accounts-namespace.yaml").read_text()))
 
 
 def test_the_sdist_builds_the_same_wheel(dist: Path, tmp_path: Path) -> None:

@@ -3,7 +3,6 @@
 import subprocess
 from collections.abc import Iterator
 from datetime import datetime
-from pathlib import PurePath
 
 import pytest
 import yaml
@@ -106,15 +105,6 @@ def test_the_applications_apply_and_compare_on_the_server() -> None:
             application["metadata"]["annotations"]["argocd.argoproj.io/compare-options"]
             == "ServerSideDiff=true,IncludeMutationWebhook=true"
         )
-
-
-def test_both_tools_install_the_production_values() -> None:
-    """Flux looks for the files in the repository, and Argo CD in the chart."""
-    flux = documents("flux/helmrelease.yaml")[0]["spec"]["chart"]["spec"]
-    of_flux = [PurePath(path).relative_to(flux["chart"]).name for path in flux["valuesFiles"]]
-    of_argo_cd = documents("argocd/applications.yaml")[0]["spec"]["source"]["helm"]["valueFiles"]
-    assert of_flux == ["values.yaml", *of_argo_cd] == ["values.yaml", "values-production.yaml"]
-    assert all((CHART / name).is_file() for name in of_flux)
 
 
 def test_a_sync_of_argo_cd_waits_for_no_rollout() -> None:

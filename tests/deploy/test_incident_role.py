@@ -40,6 +40,7 @@ def test_only_an_option_widens_the_role(realserver, pytestconfig, tmp_path, tool
             options = ("--install", "--create-namespace", "--reuse-values", "--set=crds.install=false")
             helm("upgrade", "platform", str(folder / "chart"), *options, *values)
         else:
+            kubectl("apply", "-f", new / "accounts-namespace.yaml")
             kubectl("apply", f"--server-side={tool == 'server-side'}", "-k", folder / "manager")
 
     def set_debug(*, enabled):

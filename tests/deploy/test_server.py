@@ -29,6 +29,7 @@ def assert_accepted(api: Api, manifest: Manifest) -> None:
 
 @pytest.mark.parametrize("values", [pytest.param(values, id=name) for name, values in SETS.items()])
 @pytest.mark.essential
+@pytest.mark.usefixtures("manager_access")  # it creates the namespace copyhold-accounts
 def test_api_server_accepts_every_object_of_the_chart(helm: Helm, api: Api, namespace: str, values: Manifest) -> None:
     for manifest in helm.rendered(values, namespace=namespace):
         if manifest["apiVersion"].partition("/")[0] not in THIRD_PARTY_GROUPS:
@@ -67,7 +68,6 @@ HOOKS = ("mutatingwebhookconfigurations", "validatingwebhookconfigurations")
         pytest.param(MANAGER, "delete", f"rolebindings.{RBAC}", "a", "", True, id="deletes RoleBindings"),
         pytest.param(MANAGER, "create", f"rolebindings.{RBAC}", "a", "", False, id="cannot create RoleBindings"),
         pytest.param(MANAGER, "escalate", f"clusterroles.{RBAC}", "", "", False, id="cannot escalate"),
-        pytest.param(MANAGER, "impersonate", "serviceaccounts", "a", "b", True, id="impersonates ServiceAccounts"),
         pytest.param(MANAGER, "impersonate", "users", "", "alice", False, id="cannot impersonate users"),
         pytest.param(MANAGER, "impersonate", "groups", "", "system:masters", False, id="cannot impersonate groups"),
         pytest.param(MANAGER, "delete", "configmaps", "a", "", False, id="cannot delete targets without impersonation"),
@@ -195,7 +195,7 @@ def test_editors_can_write_viewers_can_read_and_neither_can_write_the_status(
 
 
 @pytest.mark.parametrize("kind", ["Role", "RoleBinding"])
-def test_controller_can_empty_a_role_or_binding_that_another_finalizer_keeps(
+def test_an_unlimited_controller_can_empty_a_role_or_binding_that_another_finalizer_keeps(
     api: Api, manager_access: Access, namespace: str, kind: str
 ) -> None:
     """This includes a binding to a role with more permissions than the controller has."""
@@ -253,7 +253,12 @@ def test_controller_can_empty_a_role_or_binding_that_another_finalizer_keeps(
         pytest.param("copyhold-platform", "delete", f"records.{GROUP}", True, id="the platform deletes any permit"),
         pytest.param("admin", "delete", f"records.{GROUP}", False, id="admin cannot force the deletion of a permit"),
         pytest.param("view", "create", f"resourcepermits.{GROUP}", False, id="view cannot create permits"),
-        pytest.param("view", "get", f"resourcepermits.{GROUP}", True, id="view reads"),
+        pytest.param("view", "get", f"resourcepermits.{GROUP}", True, id="view reads permits"),
+        *(
+            pytest.param(role, "get", f"{kind}.{GROUP}", role == "edit", id=f"{role} and {kind}")
+            for role in ("view", "edit")
+            for kind in ("tenantresources", "resourcepermittemplates")
+        ),
         pytest.param("edit", "create", f"resourcepermits.{GROUP}", True, id="edit creates permits"),
         pytest.param("edit", "create", f"resourcepermittemplates.{GROUP}", False, id="edit writes no template"),
         pytest.param("admin", "create", f"resourcepermittemplates.{GROUP}", True, id="admin writes templates"),

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE
+from apis.meta import ACCOUNTS_NAMESPACE
 from policy.accounts_namespace import is_accounts_namespace
 from tests.compatibility.recordings import each_release, files_in
 from tests.helm.assets import find as find_3
@@ -165,10 +165,12 @@ def test_install_upgrade_and_uninstall_with_kubectl(
     def apply(folder: Path) -> None:
         server_side = before if folder == checkouts[0] else after
         is_switch = server_side and not before
+        for file in folder.glob("deploy/accounts-namespace.yaml"):
+            kubectl("apply", f"--server-side={server_side}", f"--force-conflicts={is_switch}", "-f", str(file))
         kubectl("apply", f"--server-side={server_side}", f"--force-conflicts={is_switch}", "-k", str(folder))
 
     def remove() -> None:
-        kubectl("delete", "-k", str(checkouts[1]), "--selector", f"!{ACCOUNTS_LABEL}")
+        kubectl("delete", "-k", str(checkouts[1]))
 
     exercise(own, checkouts, apply, remove, clears=not after)
 

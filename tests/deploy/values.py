@@ -109,5 +109,6 @@ EVERYTHING: Manifest = {
 """Enables or changes every value, except `impersonation`, which adds roles to other namespaces."""
 
 LIMITED: Manifest = {"impersonation": {"serviceAccounts": ["*/deployer"]}}
+UNLIMITED: Manifest = {"impersonation": {"serviceAccounts": ["*/*"]}}
 
-SETS: dict[str, Manifest] = {"nothing given": {}, "least": LEAST, "everything": EVERYTHING, "limited": LIMITED}
+SETS: dict[str, Manifest] = {"nothing given": {}, "least": LEAST, "everything": EVERYTHING, "unlimited": UNLIMITED}

@@ -20,7 +20,7 @@ __all__ = ["environment"]
 
 
 def on_the_embedded_cluster(page: str) -> bool:
-    """Whether a run proves more than that of test_production_values.py. test_readme.py runs the README."""
+    """Whether a run proves more than that of test_installed.py. test_readme.py runs the README."""
     starts_cluster = any(step.command.startswith(CLUSTER) for step in steps(WITH_COMMANDS[page]))
     return (starts_cluster or has_exemption(page)) and page != "README.md"
 

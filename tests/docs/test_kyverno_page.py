@@ -1,4 +1,4 @@
-"""The guide for Kyverno's users works with the production values, and Copyhold behaves as its tables say."""
+"""The guide for Kyverno's users works in a default installation, and Copyhold behaves as its tables say."""
 
 import pytest
 

@@ -82,7 +82,7 @@ def test_the_commands_work_after_make_up(environment: dict[str, str], checkout: 
 
 
 @pytest.mark.soak
-def test_the_commands_work_with_the_production_values(production: Access, environment: dict[str, str], checkout: Path) -> None:
+def test_the_commands_work_in_an_installation(production: Access, environment: dict[str, str], checkout: Path) -> None:
     with terminal_for(production, environment, checkout) as terminal:
         for step in session():
             if not (isinstance(step, Step) and step.command.startswith(CLUSTER)):

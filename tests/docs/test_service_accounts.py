@@ -1,4 +1,4 @@
-"""The production values allow each ServiceAccount that the manual or an example names."""
+"""The default values allow each ServiceAccount that the manual or an example names."""
 
 import re
 from collections.abc import Iterator
@@ -11,7 +11,7 @@ from apis.meta import ACCOUNTS_NAMESPACE, Manifest
 from tests.docs.pages import PAGES, ROOT, blocks
 from tests.support.helm import CHART
 
-LIMITS = yaml.safe_load((CHART / "values-production.yaml").read_text())["impersonation"]
+LIMITS = yaml.safe_load((CHART / "values.yaml").read_text())["impersonation"]
 ALLOWED = [*(f"{namespace}/*" for namespace in LIMITS["namespaces"]), *LIMITS["serviceAccounts"]]
 
 FIELDS = {

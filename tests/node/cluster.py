@@ -50,12 +50,12 @@ class Cluster:
         assert done.returncode == code, done.stdout + done.stderr
         return done.stdout
 
-    def install(self, *values: str, chart: Path = CHART, file: Path | None = None) -> None:
-        """Install a chart with these `--set` values and this file, in a namespace with the Pod Security level `restricted`."""
+    def install(self, *values: str, chart: Path = CHART) -> None:
+        """Install a chart with these `--set` values, in a namespace with the Pod Security level `restricted`."""
         namespace = ref("v1", "Namespace", NAMESPACE)
         namespace["metadata"]["labels"] = {"pod-security.kubernetes.io/enforce": "restricted"}
         self.api.apply(namespace).expect(200, 201)
-        self.helm("install", str(chart), *(f"--set={value}" for value in values), *([f"--values={file}"] if file else ()))
+        self.helm("install", str(chart), *(f"--set={value}" for value in values))
         self.wait_for_rollout()
 
     def wait_for_rollout(self) -> None:

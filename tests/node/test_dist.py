@@ -1,4 +1,4 @@
-"""The files of `make dist` alone install a working controller, also with limited impersonation."""
+"""The files of `make dist` alone install a working controller."""
 
 from pathlib import Path
 
@@ -34,7 +34,7 @@ def reports(api: Api, parent: Manifest, status: str, text: str = "") -> bool:
 
 
 def test_install_yaml(cluster: Cluster, dist: Path) -> None:
-    cluster.kubectl(f"apply --server-side -f {dist}/install.yaml")
+    cluster.kubectl(f"apply --server-side -f {dist}/accounts-namespace.yaml -f {dist}/install.yaml")
     cluster.wait_for_rollout()
     populate(cluster.api)
     assert_distributes(cluster.api, "solar-prod")
@@ -42,7 +42,7 @@ def test_install_yaml(cluster: Cluster, dist: Path) -> None:
 
 
 def test_a_parent_outside_the_limit_reports_it_until_its_service_account_is_listed(cluster: Cluster, chart: Path) -> None:
-    cluster.install("impersonation.serviceAccounts={*/runner}", "watch.secrets=false", "serviceAccount.name=own", chart=chart)
+    cluster.install("watch.secrets=false", "serviceAccount.name=own", chart=chart)
     api = cluster.api
     populate(api)
     assert_distributes(api, "solar-prod")
@@ -54,7 +54,7 @@ def test_a_parent_outside_the_limit_reports_it_until_its_service_account_is_list
     target = ref("v1", "Secret", "token")
     spec = {"serviceAccount": {"name": "other"}, "resources": [{"targets": [target]}]}
     parent = api.create(ref(VERSION, "TenantResource", "outside", HOME) | {"spec": spec}).expect(201).body
-    eventually(lambda: reports(api, parent, "False", "set spec.serviceAccount.name to runner"))
+    eventually(lambda: reports(api, parent, "False", "set spec.serviceAccount.name to copyhold-runner"))
 
     cluster.helm("upgrade", str(chart), "--reuse-values", f"--set=impersonation.namespaces={{{HOME}}}")
 
@@ -66,10 +66,10 @@ def test_a_parent_outside_the_limit_reports_it_until_its_service_account_is_list
 
 
 def test_a_later_limit_keeps_the_targets_and_still_ends_access(cluster: Cluster, chart: Path) -> None:
-    cluster.install(chart=chart)
+    cluster.install("impersonation.serviceAccounts={*/*}", chart=chart)
     api = cluster.api
     populate(api)
-    cluster.helm("upgrade", str(chart), "--set=impersonation.limited=true")
+    cluster.helm("upgrade", str(chart), "--set-json=impersonation.serviceAccounts=[]")
     controller = api.as_user(f"system:serviceaccount:{NAMESPACE}:copyhold")
     subjects = [{"kind": "ServiceAccount", "name": "copyhold", "namespace": NAMESPACE}]
     admins = ref("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", "cluster-admin")
@@ -80,16 +80,16 @@ def test_a_later_limit_keeps_the_targets_and_still_ends_access(cluster: Cluster,
     api.create(ref("v1", "ServiceAccount", "default", HOME)).expect(201, 409)
     eventually(lambda: reports(api, TEMPLATE, "False", "may not impersonate"), timeout=30)
     api.delete(PARENTS[1]).expect(200)
-    eventually(lambda: reports(api, PARENTS[1], "False", REFUSED.format("runner")), timeout=30)
+    eventually(lambda: reports(api, PARENTS[1], "False", REFUSED.format("copyhold-runner")), timeout=30)
     assert all(exists(api, each) for each in TARGETS)
 
-    cluster.helm("upgrade", str(chart), f"--set=impersonation.serviceAccounts={{{HOME}/runner}}")
+    cluster.helm("upgrade", str(chart), f"--set=impersonation.serviceAccounts={{{HOME}/copyhold-runner}}")
     eventually(lambda: not exists(api, PARENTS[1]), timeout=90)
     assert not exists(api, TARGETS[1])
 
 
 def test_a_finalizer_does_not_prolong_access_under_limited_impersonation(cluster: Cluster, chart: Path) -> None:
-    cluster.install("impersonation.serviceAccounts={*/runner}", chart=chart)
+    cluster.install(chart=chart)
     api = cluster.api
     populate(api)
     api.merge_patch(BINDING, {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
@@ -100,14 +100,16 @@ def test_a_finalizer_does_not_prolong_access_under_limited_impersonation(cluster
 
 
 def test_a_binding_loses_its_finalizer_if_its_runner_is_no_longer_allowed(cluster: Cluster, chart: Path) -> None:
-    cluster.install("impersonation.serviceAccounts={*/runner}", chart=chart)
+    cluster.install(chart=chart)
     api = cluster.api
     populate(api)
     api.merge_patch(BINDING, {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
-    cluster.helm("upgrade", str(chart), "--set=impersonation.limited=true")
+    cluster.helm("upgrade", str(chart), "--set-json=impersonation.serviceAccounts=[]")
     controller = f"system:serviceaccount:{NAMESPACE}:copyhold"
     eventually(
-        lambda: not allowed(api, controller, verb="impersonate", resource="serviceaccounts", namespace=HOME, name="runner")
+        lambda: (
+            not allowed(api, controller, verb="impersonate", resource="serviceaccounts", namespace=HOME, name="copyhold-runner")
+        )
     )
 
     cluster.copyhold("permit", "expire", "debug", "--namespace", HOME)
@@ -115,7 +117,7 @@ def test_a_binding_loses_its_finalizer_if_its_runner_is_no_longer_allowed(cluste
 
 
 def test_the_limited_controller_cannot_point_its_webhooks_at_other_kinds(cluster: Cluster, chart: Path) -> None:
-    cluster.install("impersonation.serviceAccounts={*/runner}", "families={stakater-v1,stakater-legacy,stakater-v2}", chart=chart)
+    cluster.install("families={stakater-v1,stakater-legacy,stakater-v2}", chart=chart)
     api = cluster.api
     populate(api)
     controller = api.as_user(f"system:serviceaccount:{NAMESPACE}:copyhold")

@@ -17,9 +17,9 @@ def test_exec_works_between_the_approval_and_the_end_of_a_permit(cluster: Cluste
     api = cluster.api
     populate(api)
     container = {"name": "shell", "image": BUSYBOX, "resources": {"requests": {"cpu": "100m"}, "limits": {"cpu": "1"}}}
-    api.create(ref("v1", "Pod", "shell", HOME) | {"spec": {"serviceAccountName": "runner", "containers": [container]}}).expect(
-        201
-    )
+    api.create(
+        ref("v1", "Pod", "shell", HOME) | {"spec": {"serviceAccountName": "copyhold-runner", "containers": [container]}}
+    ).expect(201)
     cluster.kubectl(f"wait pod/shell --for=condition=Ready --timeout=120s --namespace {HOME}")
     spec = api.get(TEMPLATE).expect(200).body["spec"]
     spec["resources"][0]["targets"][0]["roleRef"]["name"] = "edit"

@@ -11,7 +11,6 @@ from tests.node.cluster import Cluster
 from tests.node.images import BUSYBOX
 from tests.node.workload import VERSION
 from tests.support.api import Manifest, eventually, ref
-from tests.support.helm import CHART
 
 pytestmark = pytest.mark.soak
 
@@ -104,7 +103,7 @@ def completes(cluster: Cluster, password: str) -> None:
 def test_a_good_password_reaches_all_pods_and_bad_ones_stop_in_the_canary(cluster: Cluster, chart: Path, tmp_path: Path) -> None:
     for name in ("platform", *KINDS):
         cluster.api.create(ref("v1", "Namespace", name)).expect(201)
-    cluster.install(chart=chart, file=CHART / "values-production.yaml")
+    cluster.install(chart=chart)
     cluster.api.create(SOURCE | {"stringData": {"password": "good-1"}}).expect(201)
     copy = f"copy secret/db --namespace platform --name db --to team-* --restart --canary {CANARY} --yes"
     cluster.copyhold(*copy.split())

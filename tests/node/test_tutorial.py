@@ -1,4 +1,4 @@
-"""The Helm tutorial, the chart's notes and the guides work on a real node, with the production values."""
+"""The Helm tutorial, the chart's notes and the guides work on a real node."""
 
 import os
 import re
@@ -19,7 +19,7 @@ from tests.support.timeouts import scaled
 
 pytestmark = pytest.mark.soak
 
-INSTALL = f"helm install copyhold deploy/chart -n {NAMESPACE} --create-namespace --values deploy/chart/values-production.yaml"
+INSTALL = f"helm install copyhold deploy/chart -n {NAMESPACE} --create-namespace"
 
 
 @dataclass

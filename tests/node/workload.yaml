@@ -12,14 +12,14 @@ metadata:
 ---
 apiVersion: v1
 kind: ServiceAccount
-metadata: {name: runner, namespace: solar-dev}
+metadata: {name: copyhold-runner, namespace: solar-dev}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: {name: admins, namespace: solar-dev}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: admin}
 subjects:
-- {kind: ServiceAccount, name: runner, namespace: solar-dev}
+- {kind: ServiceAccount, name: copyhold-runner, namespace: solar-dev}
 - {apiGroup: rbac.authorization.k8s.io, kind: User, name: alice}
 ---
 # The user carol has permissions only for built-in kinds.
@@ -54,7 +54,7 @@ apiVersion: copyhold.dev/v1alpha1
 kind: TenantResource
 metadata: {name: settings, namespace: solar-dev}
 spec:
-  serviceAccount: {name: runner}
+  serviceAccount: {name: copyhold-runner}
   resources:
   - targets:
     - apiVersion: v1
@@ -66,7 +66,7 @@ apiVersion: copyhold.dev/v1alpha1
 kind: ResourcePermitTemplate
 metadata: {name: viewer, namespace: solar-dev}
 spec:
-  impersonation: {name: runner}
+  impersonation: {name: copyhold-runner}
   defaultDuration: 1h
   resources:
   - targets:

@@ -109,7 +109,13 @@ def holder_at(replicas: list[Replica], lease: str, moment: float) -> str:
 
 def policies(place: Place) -> dict[str, Manifest]:
     """The spec of each admission policy, by name."""
-    found = place.api.list("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy").expect(200).body["items"]
+    found = (
+        place.api.list(
+            "admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", labelSelector="app.kubernetes.io/managed-by=copyhold"
+        )
+        .expect(200)
+        .body["items"]
+    )
     return {policy["metadata"]["name"]: policy["spec"] for policy in found}
 
 

@@ -1,4 +1,4 @@
-"""Fixtures that give the controller under test its ServiceAccount with exactly the shipped permissions."""
+"""Fixtures that give the controller under test its ServiceAccount with the shipped permissions, without the limit."""
 
 from dataclasses import replace
 from functools import partial
@@ -8,8 +8,9 @@ import pytest
 import yaml
 
 from apis.kind import Kind
+from apis.meta import RBAC
 from tests.realserver.access import Access
-from tests.support.api import Api, Manifest, eventually
+from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.manifests import manifests_in
 from tests.support.rbac import in_force
 
@@ -17,11 +18,19 @@ FOLDER = Path(__file__).parents[2] / "deploy" / "manager"
 FAMILIES = FOLDER.parent / "families"
 NAMESPACE, ACCOUNT = "copyhold-system", "copyhold"
 
+CONTROLLER_POLICIES = manifests_in((FOLDER / "controller-policies.yaml").read_text())
+UNLIMITED = ref(f"{RBAC}/v1", "ClusterRole", "copyhold-unlimited") | {
+    "rules": [
+        {"apiGroups": [""], "resources": ["serviceaccounts"], "verbs": ["impersonate"]},
+        {"apiGroups": [RBAC], "resources": ["roles", "clusterroles"], "verbs": ["bind"]},
+    ]
+}
+
 
 @pytest.fixture(scope="session")
 def manager_access(admin: Api, server: Access, crds: tuple[Kind, ...]) -> Access:
-    """Access with a token of the controller's ServiceAccount, after `kubectl apply -k deploy/manager`."""
-    _install(admin, FOLDER)
+    """Access with a token of the controller's ServiceAccount, after `unlimited_base` is applied."""
+    _install(admin, unlimited_base())
     token = server.account_token(NAMESPACE, ACCOUNT, seconds=7200)
     return replace(server, tokens={"admin": token})
 
@@ -30,12 +39,20 @@ def manager_access(admin: Api, server: Access, crds: tuple[Kind, ...]) -> Access
 def families_access(admin: Api, manager_access: Access, family_crds: tuple[Kind, ...]) -> Access:
     """The same ServiceAccount with the permissions of Template Operator's API groups, from `deploy/families/NAME`."""
     for folder in sorted(path.parent for path in FAMILIES.glob("*/kustomization.yaml")):
-        _install(admin, folder)
+        _install(admin, _manifests(folder))
     return manager_access
 
 
-def _install(admin: Api, folder: Path) -> None:
-    manifests = _manifests(folder)
+def unlimited_base() -> list[Manifest]:
+    """The kustomize base, with the permissions that the chart has for `*/*`. Each test has ServiceAccounts of its own."""
+    kept = [manifest for manifest in _manifests(FOLDER) if manifest not in CONTROLLER_POLICIES]
+    subjects = [{"kind": "ServiceAccount", "name": ACCOUNT, "namespace": NAMESPACE}]
+    role = {"apiGroup": RBAC, "kind": "ClusterRole", "name": UNLIMITED["metadata"]["name"]}
+    binding = ref(f"{RBAC}/v1", "ClusterRoleBinding", role["name"]) | {"roleRef": role, "subjects": subjects}
+    return [*manifests_in((FOLDER.parent / "accounts-namespace.yaml").read_text()), *kept, UNLIMITED, binding]
+
+
+def _install(admin: Api, manifests: list[Manifest]) -> None:
     for manifest in manifests:
         eventually(partial(_applied, admin, manifest))
     in_force(admin, *manifests)

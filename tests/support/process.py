@@ -15,11 +15,11 @@ from time import monotonic
 from typing import Any
 
 import httpx
-import yaml
 from prometheus_client.parser import text_string_to_metric_families
 
 from tests.realserver.access import ControlPlane
 from tests.support.api import Api, Manifest, eventually, ref
+from tests.support.controller_rbac import unlimited_base
 from tests.support.manifests import manifests_in
 from tests.support.names import fresh
 from tests.support.proxy import LEASES, NAMESPACE, Proxy
@@ -186,6 +186,7 @@ class Place:
         arguments = command(
             self.kubeconfig(server=proxy.url),
             *("--listen", "127.0.0.1:0", "--identity", name, "--default-service-account", f"{self.home}/{RUNNER}"),
+            *(["--may-impersonate=*/*"] if source == ROOT else []),
             *options,
         )
         with log.open("wb") as out:
@@ -368,10 +369,9 @@ def place(server: ControlPlane, folder: Path) -> Iterator[Place]:
 
 
 def install(api: Api) -> None:
-    """Apply `deploy/crds` and `deploy/manager`, and wait until the CRDs are served."""
-    names = yaml.safe_load((ROOT / "deploy/manager/kustomization.yaml").read_text())["resources"]
-    files = [*sorted((ROOT / "deploy/crds").glob("*.yaml")), *(ROOT / "deploy/manager" / name for name in names)]
-    manifests = [manifest for file in files for manifest in manifests_in(file.read_text())]
+    """Apply `deploy/crds` and `deploy/manager` without the limit on impersonation, and wait until the CRDs are served."""
+    files = sorted((ROOT / "deploy/crds").glob("*.yaml"))
+    manifests = [*(manifest for file in files for manifest in manifests_in(file.read_text())), *unlimited_base()]
     for manifest in manifests:
         api.apply(manifest, force=True).expect(200, 201)
     in_force(api, *manifests)

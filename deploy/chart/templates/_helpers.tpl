@@ -20,6 +20,7 @@ rbac.create is false. Called with (list $ "manager/deployment.yaml").
 {{- range list `"kind":"ServiceAccount","name":` `"serviceAccount":{"name":` `"serviceAccountName":` -}}
 {{- $json = replace (print . `"copyhold"`) (print . (include "copyhold.serviceAccountName" $root | toJson)) $json -}}
 {{- end -}}
+{{- $json = replace ":copyhold'" (printf ":%s'" (include "copyhold.serviceAccountName" $root)) $json -}}
 {{- $object := fromJson $json -}}
 {{- $labels := merge (include "copyhold.labels" $root | fromYaml) ($object.metadata.labels | default dict) -}}
 {{- $_ := set $object.metadata "labels" $labels -}}
@@ -69,10 +70,14 @@ Not empty if the chart creates roles and bindings. `helm upgrade --reuse-values`
 {{- end -}}
 
 {{/*
-Not empty if the controller may impersonate only the listed ServiceAccounts.
+Not empty if the controller may impersonate only the listed ServiceAccounts. Values that `helm upgrade --reuse-values` takes from
+a release up to 0.7.0 had no limit with `limited: false` and empty lists. Those up to 0.2.0 have neither `impersonation` nor `rbac`.
 */}}
 {{- define "copyhold.limited" -}}
-{{- with .Values.impersonation -}}{{- if or .limited .namespaces .serviceAccounts -}}yes{{- end -}}{{- end -}}
+{{- $value := .Values.impersonation | default dict -}}
+{{- $isReused := or (eq (toString $value.limited) "false") (not (hasKey .Values "rbac")) -}}
+{{- $hadNoLimit := and $isReused (not (or $value.limited $value.namespaces $value.serviceAccounts)) -}}
+{{- if not (or $hadNoLimit (has "*/*" ($value.serviceAccounts | default list))) -}}yes{{- end -}}
 {{- end -}}
 
 {{/*
@@ -133,12 +138,14 @@ The arguments of the controller, as a JSON list.
 {{- end -}}
 {{- if and (include "copyhold.limited" .) (include "copyhold.rbac" .) -}}
 {{- $args = append $args (printf "--may-impersonate=%s/%s" .Release.Namespace (include "copyhold.serviceAccountName" .)) -}}
-{{- range .Values.impersonation.namespaces -}}
+{{- range (.Values.impersonation).namespaces -}}
 {{- $args = append $args (printf "--may-impersonate=%s/*" .) -}}
 {{- end -}}
-{{- range .Values.impersonation.serviceAccounts -}}
+{{- range (.Values.impersonation).serviceAccounts -}}
 {{- $args = append $args (printf "--may-impersonate=%s" .) -}}
 {{- end -}}
+{{- else -}}
+{{- $args = append $args "--may-impersonate=*/*" -}}
 {{- end -}}
 {{- range .Values.allowServiceAccounts -}}
 {{- $args = append $args (printf "--allow-service-account=%s" .) -}}

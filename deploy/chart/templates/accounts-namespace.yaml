@@ -1,4 +1,4 @@
-{{- $object := include "copyhold.objects" (list $ "manager/accounts-namespace.yaml") | fromJsonArray | first }}
+{{- $object := include "copyhold.objects" (list $ "accounts-namespace.yaml") | fromJsonArray | first }}
 {{- $name := $object.metadata.name }}
 {{- if eq .Release.Namespace $name }}
 {{- fail (printf "namespace %s is reserved for the platform's ServiceAccounts, and no Pod can run in it: install the release in another namespace, such as copyhold-system" $name) }}

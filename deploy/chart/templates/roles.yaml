@@ -1,8 +1,7 @@
 {{- $limited := include "copyhold.limited" . }}
 {{- range include "copyhold.objects" (list $ "manager/role-manager.yaml") | fromJsonArray }}
-{{- if and $limited .rules }}
-{{- $any := dict "apiGroups" (list "") "resources" (list "serviceaccounts") "verbs" (list "impersonate") }}
-{{- $_ := set . "rules" (without .rules $any) }}
+{{- if and (not $limited) .rules }}
+{{- $_ := set . "rules" (append .rules (dict "apiGroups" (list "") "resources" (list "serviceaccounts") "verbs" (list "impersonate"))) }}
 {{- end }}
 ---
 {{ toYaml . }}
@@ -15,11 +14,11 @@
 {{- range include "copyhold.objects" (list $ "manager/role-permits.yaml") | fromJsonArray }}
 {{- if hasKey . "rules" }}
 {{- $rules := include "copyhold.rules" (list $.Values.permits.kinds (list "get" "patch" "delete")) | fromYamlArray }}
-{{- range rest .rules }}
-{{- /* With limited impersonation, the policy copyhold-controller-targets confines every verb except bind. */}}
-{{- $confined := not (has "bind" .verbs) }}
-{{- if and $.Values.permits.bind (or (not $limited) $confined) }}
-{{- $rules = append $rules . }}
+{{- if $.Values.permits.bind }}
+{{- $rules = concat $rules (rest .rules) }}
+{{- /* Emptying a binding needs the verb bind. With it, the controller could add itself to any binding, and so escape a limit. */}}
+{{- if not $limited }}
+{{- $rules = append $rules (dict "apiGroups" (list "rbac.authorization.k8s.io") "resources" (list "roles" "clusterroles") "verbs" (list "bind")) }}
 {{- end }}
 {{- end }}
 {{- $_ := set . "rules" $rules }}

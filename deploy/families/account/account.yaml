@@ -71,3 +71,28 @@ subjects:
 - kind: ServiceAccount
   name: copyhold-templates
   namespace: copyhold-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: copyhold-impersonate-templates
+  namespace: copyhold-system
+rules:
+- apiGroups: [""]
+  resources: [serviceaccounts]
+  resourceNames: [copyhold-templates]
+  verbs: [impersonate]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: copyhold-impersonate-templates
+  namespace: copyhold-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: copyhold-impersonate-templates
+subjects:
+- kind: ServiceAccount
+  name: copyhold
+  namespace: copyhold-system

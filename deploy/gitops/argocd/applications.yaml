@@ -14,8 +14,6 @@ spec:
     path: charts/copyhold
     helm:
       releaseName: copyhold
-      valueFiles:
-      - values-production.yaml
       valuesObject:
         image:
           repository: REGISTRY/copyhold

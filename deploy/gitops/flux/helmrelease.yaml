@@ -13,10 +13,6 @@ spec:
   chart:
     spec:
       chart: ./charts/copyhold
-      # These files replace the chart's values, so the defaults come first.
-      valuesFiles:
-      - ./charts/copyhold/values.yaml
-      - ./charts/copyhold/values-production.yaml
       reconcileStrategy: Revision
       sourceRef:
         kind: GitRepository

@@ -35,6 +35,7 @@ from manager.reconcile.planning.planner import (
 from manager.reconcile.rendering.sources import Reads, Source
 from manager.reconcile.rollouts.survey import Survey
 from manager.reconcile.state import pruned_of
+from policy.apply.account_limit import limit_warnings
 from policy.kube.contents import has_data, is_binding
 from policy.plan.messages.failures import some
 from policy.plan.messages.hints import source_hints
@@ -155,6 +156,8 @@ class ParentPlan:
         takeovers = describe_notes({target.decision.key: target.note for target in report.targets if target.note})
         unreserved = platform_warnings(parent.intent(), prediction.plan_ctx.tenancy, proposal.selection.units)
         report = replace(report, warnings=(*report.warnings, *takeovers, *unreserved))
+        if not self._planner.only_renders:
+            report = replace(report, warnings=(*report.warnings, *limit_warnings(parent, prediction.plan_ctx.accounts)))
 
         intent = parent.intent()
         if intent.rollout is None:

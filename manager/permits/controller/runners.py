@@ -101,6 +101,8 @@ class Runners:
         title, other = f"ServiceAccount {runner.namespace}/{runner.name}", f"or name another in {FIELD}"
         remedy = f"grant it the verbs get and impersonate on that ServiceAccount (chart value `impersonation`), {other}"
         denial = Forbidden(impersonation_denial(runner, template["metadata"].get("namespace", ""), self._accounts, FIELD))
+        if self._accounts.refuses(runner):
+            return denial
         if not self._accounts.may_impersonate(runner) and not await may_impersonate(self._cluster, runner):
             return denial  # creating the ServiceAccount would not help
         try:

@@ -9,7 +9,7 @@ import pytest
 from apis.intent import Family
 from apis.kind import EVERY, kinds
 from apis.meta import GROUP
-from manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, VALIDATING
+from manager.admission.policies import API_VERSION, BINDING, MUTATING, POLICY, SELECTOR, VALIDATING
 from manager.admission.sync import policies
 from manager.admission.webhooks import Url, WebhookScope, WebhookSelection, configuration, webhook
 from manager.stakater.admission.hooks import configurations
@@ -49,8 +49,9 @@ def test_only_the_permit_webhook_still_fails_closed_after_a_removal() -> None:
 
 
 def names(api: Api, *admission: str) -> set[str]:
-    """The names of the objects of these kinds."""
-    return {item["metadata"]["name"] for kind in admission for item in api.list(API_VERSION, kind).expect(200).body["items"]}
+    """The names of the controller's objects of these kinds."""
+    lists = (api.list(API_VERSION, kind, labelSelector=SELECTOR).expect(200).body for kind in admission)
+    return {item["metadata"]["name"] for found in lists for item in found["items"]}
 
 
 @pytest.mark.soak

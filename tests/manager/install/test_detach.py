@@ -49,7 +49,16 @@ def test_a_new_installation_continues_with_the_parents_and_their_generated_value
             records: list[Manifest] = api.list(VERSION, "TargetRecord").expect(200).body["items"]
             kept = [*records, *map(stage.read, (parent, instance, template, output))]
             assert [each["metadata"].get("finalizers") for each in kept] == [None] * 5
-            assert api.list("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy").expect(200).body["items"] == []
+            assert (
+                api.list(
+                    "admissionregistration.k8s.io/v1",
+                    "ValidatingAdmissionPolicy",
+                    labelSelector="app.kubernetes.io/managed-by=copyhold",
+                )
+                .expect(200)
+                .body["items"]
+                == []
+            )
             assert (api.get(ending).status, bool(marks(stage.read(dropped)))) == (404, False)
 
             manager.start()

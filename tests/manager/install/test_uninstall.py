@@ -329,7 +329,12 @@ def test_uninstall_leaves_nothing_that_blocks_a_deletion(server: Access, tmp_pat
             assert free(stage, name)
         eventually(lambda: [api.get(crd(kind)).expect(404) for kind in kinds()])
         admission = "admissionregistration.k8s.io/v1"
-        assert api.list(admission, "ValidatingAdmissionPolicy").expect(200).body["items"] == []
+        assert (
+            api.list(admission, "ValidatingAdmissionPolicy", labelSelector="app.kubernetes.io/managed-by=copyhold")
+            .expect(200)
+            .body["items"]
+            == []
+        )
         # A TenantResource's finalizer would block the deletion of its namespace forever.
         api.delete(ref("v1", "Namespace", stage.home)).expect(200, 202)
         eventually(lambda: api.get(ref("v1", "Namespace", stage.home)).expect(404), timeout=40)

@@ -53,11 +53,11 @@ def play(server, folder, history):
     """Perform a history on a new cluster. Returns a Failure or None."""
     history = [burst for burst in history if burst]
     with site(server, folder) as here:
-        world, has_defaults = World(), history[:1] == [(("defaults",),)]
-        here.upgrade(chart.defaults() if has_defaults else chart.stored())
+        world, is_unlimited = World(), history[:1] == [(("unlimited",),)]
+        here.upgrade(chart.unlimited() if is_unlimited else chart.limited())
         here.put(*manifests.templates())
         here.settle()
-        for at, ((name, *arguments),) in list(enumerate(history))[has_defaults:]:
+        for at, ((name, *arguments),) in list(enumerate(history))[is_unlimited:]:
             STEPS[name][0](here, world, *arguments)
             if found := _lasting(here, world):
                 return Failure("\n".join(f"invariant {each}" for each in found), history[: at + 1], "\n".join(here.log))

@@ -40,8 +40,8 @@ def step(*values):
 
 @step()
 def harden(site, world):
-    """Upgrade to the production values. A history has them from the start, unless it begins with `defaults`."""
-    site.upgrade(chart.stored())
+    """Limit impersonation. A history has the limit from the start, unless it begins with `unlimited`."""
+    site.upgrade(chart.limited())
 
 
 @step(tuple(manifests.GROUPS), ("own", "own", "own", "tools/runner", f"shop/{RUNNER}"))

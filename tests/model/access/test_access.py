@@ -1,4 +1,4 @@
-"""The five invariants of access hold after each step of an administrator and two teams, under the production values."""
+"""The five invariants of access hold after each step of an administrator and two teams, in a default installation."""
 
 import os
 from functools import partial
@@ -6,7 +6,6 @@ from functools import partial
 import pytest
 
 from tests.deploy.conftest import helm
-from tests.model.access import chart
 from tests.model.access.play import generate, play
 from tests.model.shrinking import VARIABLE, report, shrink
 from tests.model.steps import parse
@@ -27,7 +26,7 @@ REGRESSIONS = {
     "outage_at_the_start_of_a_follow_up": f"{SANDBOX}; extend blog-editor sandbox; approve; outage 70",
     "narrowed_offer": "offer edit; request blog-editor offer; offer view git; approve",
     "finalizer": "request blog-editor emergency; approve; finalize blog-editor; unbind emergency; wait 70",
-    "overlooked_account": "defaults; apply shop-editor tools/runner; harden",
+    "overlooked_account": "unlimited; apply shop-editor tools/runner; harden",
     "runner_of_a_team": "apply quota shop/copyhold-runner",
     "runner_without_its_binding": "unbind emergency",
     "workload_in_an_earlier_wave": "distribute; label blog on; label shop on; rotate; pause blog on; label shop off; rotate",
@@ -59,8 +58,3 @@ def test_a_replayed_history_keeps_the_invariants(server, tmp_path, name):
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + (40 if FULL else 8)))
 def test_a_generated_history_keeps_the_invariants(server, tmp_path, seed):
     check(server, tmp_path, generate(seed), shorten=not server.programs)
-
-
-@pytest.mark.e2e
-def test_the_stored_production_values_are_those_of_the_chart(helm):
-    assert chart.stored() == chart.rendered(helm), f"run `.venv/bin/python -m tests.model.access.chart {helm.program}`"

@@ -251,7 +251,13 @@ def test_handover_of_an_api_group_removes_its_webhooks_policy_and_finalizers(fam
     assert "finalizers" not in left["metadata"]
     assert left["status"]["deployedNamespaces"][space]["status"] == "Deployed"
     assert api.get(kept).expect(200).body == kept
-    policies = api.list("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy").expect(200).body["items"]
+    policies = (
+        api.list(
+            "admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", labelSelector="app.kubernetes.io/managed-by=copyhold"
+        )
+        .expect(200)
+        .body["items"]
+    )
     assert "copyhold-records-stakater-v1" not in {each["metadata"]["name"] for each in policies}
     code, said = uninstalled(kubeconfig, "--keep", "--family=stakater-v1", "--yes")
     assert (code, said) == (0, "removed: 1 instances, their labels and records, and the admission rules for stakater-v1\n")

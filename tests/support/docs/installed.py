@@ -17,7 +17,7 @@ EXEMPT = {
     "docs/guides/template-operator.md": "It only starts an embedded cluster with two examples, whose READMEs are not exempt.",
     "examples/from-capsule/README.md": "On a real cluster, the example needs Capsule.",
 }
-"""The pages, or their `##` sections, that do not run with the production values, each with the reason."""
+"""The pages, or their `##` sections, that do not run with the chart, each with the reason."""
 
 _INSTEAD = re.compile(r"run `([^`]+)` instead of `copyhold up`(?:\. Then run `([^`]+)`)?")
 

@@ -1,4 +1,4 @@
-"""A cluster with the permissions and the flags of the production values."""
+"""A cluster with the permissions and the flags of the chart's default values."""
 
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
@@ -25,7 +25,7 @@ def production_cluster(kubectl: Path, helm: Helm, folder: Path, own_values: Mani
     """A new control plane with the release. Its controller runs as a process, with the ServiceAccount of the chart."""
     with RealServer(kubectl.parent) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
         helm = Helm(helm.program, folder, own.access.kubeconfig(folder / "administrator"))
-        values = ("--values", str(CHART / "values-production.yaml"), *helm.given(own_values))
+        values = helm.given(own_values)
         helm.said("install", "copyhold", str(CHART), "--namespace", NAMESPACE, "--create-namespace", *values)
         eventually(lambda: [api.list(kind.api_version, kind.kind).expect(200) for kind in kinds()])
         pod = api.get(ref("apps/v1", "Deployment", "copyhold", NAMESPACE)).expect(200).body["spec"]["template"]["spec"]
@@ -45,7 +45,7 @@ def production_cluster(kubectl: Path, helm: Helm, folder: Path, own_values: Mani
 
 @pytest.fixture
 def production(kubectl: Path, helm: Helm, tmp_path: Path) -> Iterator[Access]:
-    """A cluster of the test's own, with only the production values."""
+    """A cluster of the test's own, with a chart that is installed without values."""
     with production_cluster(kubectl, helm, tmp_path) as access:
         yield access
 

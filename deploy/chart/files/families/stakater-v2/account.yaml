@@ -51,3 +51,28 @@ subjects:
 - kind: ServiceAccount
   name: copyhold-templates-v2
   namespace: copyhold-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: copyhold-impersonate-templates-v2
+  namespace: copyhold-system
+rules:
+- apiGroups: [""]
+  resources: [serviceaccounts]
+  resourceNames: [copyhold-templates-v2]
+  verbs: [impersonate]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: copyhold-impersonate-templates-v2
+  namespace: copyhold-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: copyhold-impersonate-templates-v2
+subjects:
+- kind: ServiceAccount
+  name: copyhold
+  namespace: copyhold-system

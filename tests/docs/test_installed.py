@@ -1,4 +1,4 @@
-"""Every page works on the real API server, with the permissions and flags of the chart's production values."""
+"""Every page works on the real API server, with the permissions and flags of the chart's default values."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -31,7 +31,7 @@ OWN_TEST = (
     "docs/guides/recipes.md",  # below
     "docs/tutorials/helm-install.md",  # tests/node/test_tutorial.py
 )
-"""The pages that another test runs with the production values."""
+"""The pages that another test runs in an installation."""
 
 SHARING = ("examples/", "docs/guides/capsule.md", "docs/guides/examples.md", "docs/reference/cel.md")
 """The pages that share one cluster, because they use no cluster or only the namespaces of one example."""
@@ -84,7 +84,7 @@ def test_a_page_works_on_a_new_cluster(page: str, production: Access, environmen
     follow_page(page, production, environment, tmp_path / "reader")
 
 
-def test_the_recipes_work_with_the_production_values(production: Access, environment: dict[str, str], tmp_path: Path) -> None:
+def test_the_recipes_work_in_an_installation(production: Access, environment: dict[str, str], tmp_path: Path) -> None:
     with terminal_for(production, environment, tmp_path) as terminal:
         follow_recipes(terminal, production=True)
 

@@ -1,5 +1,5 @@
-# The namespace for the ServiceAccounts of cluster-scoped parents. Parents outlive an uninstall, so Helm, Argo CD and Flux
-# keep it. With kubectl, see docs/guides/uninstall.md.
+# The namespace for the ServiceAccounts of cluster-scoped parents. Apply it before deploy/manager. It is not part of that base,
+# because parents outlive an uninstall, and the bindings of their ServiceAccounts would pass to anyone who creates it again.
 apiVersion: v1
 kind: Namespace
 metadata:
