@@ -1,4 +1,4 @@
-"""The rule `freeze`. With `protection: Fields`, a user could otherwise block the parent without changing any of its fields."""
+"""The rule `freeze`. A user could otherwise block the parent without changing any of its fields."""
 
 from manager.admission.policies import IS_MANAGER, IS_RESTRICTED, MAY_DELETE_RECORDS, MAY_WRITE_RECORDS
 from manager.admission.protection.rule import Check, cel
@@ -6,7 +6,11 @@ from manager.admission.restores import NAMES_NEW_RESTORE
 
 _DATA_KIB = 512
 _ANNOTATIONS_KIB = 128
-"""Half of each limit of the API server stays free for the parents."""
+_METADATA_KIB = 128
+"""Half of each limit of the API server stays free for the parents. The three add up to half of etcd's limit for an object."""
+
+_METADATA = ("labels", "finalizers", "ownerReferences", "managedFields")
+"""The fields of the metadata that a user may write, and whose size the API server does not limit."""
 
 
 def _bytes_in(entries: str) -> str:
@@ -18,6 +22,12 @@ def _data_size(thing: str) -> str:
     """CEL: the size of the decoded data. The `data` of a Secret and the `binaryData` of a ConfigMap are in base64."""
     data, binary_data = _bytes_in(f"{thing}.?data"), _bytes_in(f"{thing}.?binaryData")
     return f"({data} * (request.kind.kind == 'Secret' ? 3 : 4) + {binary_data} * 3) / 4"
+
+
+def _metadata_size(thing: str) -> str:
+    """CEL: the size of `_METADATA` as text. CEL has no recursion, so only `format` can measure the nested managedFields."""
+    values = ", ".join(f"dyn({thing}.metadata.?{name}.orValue(''))" for name in _METADATA)
+    return f"bytes('{'%s' * len(_METADATA)}'.format([{values}])).size()"
 
 
 _HAS_DATA = "request.kind.group == '' && request.kind.kind in ['ConfigMap', 'Secret']"
@@ -44,6 +54,13 @@ _FILLS_ANNOTATIONS = cel(f"""
 """)
 """The annotations grow, and are then beyond their limit."""
 
+_FILLS_METADATA = cel(f"""
+    [{_metadata_size("object")}].exists(total,
+        total > {_METADATA_KIB * 1024} && total > {_metadata_size("oldObject")}
+    )
+""")
+"""The other metadata grows, and is then beyond its limit."""
+
 FREEZE = Check(
     allows=cel(f"""
         variables.ending || !variables.wasHeld || object == null
@@ -52,7 +69,7 @@ FREEZE = Check(
         || !(
             {_BECOMES_IMMUTABLE}
             || (
-                ({_FILLS_DATA} || {_FILLS_ANNOTATIONS})
+                ({_FILLS_DATA} || {_FILLS_ANNOTATIONS} || {_FILLS_METADATA})
                 // An administrator may restore a large object.
                 && !(!{IS_MANAGER} && {NAMES_NEW_RESTORE} && {MAY_WRITE_RECORDS})
             )
@@ -66,7 +83,11 @@ FREEZE = Check(
             {_BECOMES_IMMUTABLE}
             ? ', which could not update an immutable object: leave the field immutable unset'
             : ', which needs space for its own changes: keep the '
-                + ({_FILLS_DATA} ? 'data within {_DATA_KIB}' : 'annotations within {_ANNOTATIONS_KIB}')
+                + (
+                    {_FILLS_DATA} ? 'data within {_DATA_KIB}'
+                    : {_FILLS_ANNOTATIONS} ? 'annotations within {_ANNOTATIONS_KIB}'
+                    : '{", ".join(_METADATA[:-1])} and {_METADATA[-1]} together within {_METADATA_KIB}'
+                )
                 + ' KiB, or use another object'
         )
     """),

@@ -1,4 +1,4 @@
-"""A bound user leaves space for the parent in an object with `protection: Fields`."""
+"""A bound user leaves space for the parent in a protected object."""
 
 from base64 import b64encode
 
@@ -24,7 +24,7 @@ def encoded(size):
 FILLINGS = {
     "data": ("ConfigMap", 512, lambda size: {"data": {"own": "x" * size}}),
     "wide characters": ("ConfigMap", 512, lambda size: {"data": {"own": "\U0001f600" * (size // 4)}}),
-    "long keys": ("ConfigMap", 512, lambda size: {"data": {f"{at:0128}": "x" * 128 for at in range(size // 256)}}),
+    "long keys": ("ConfigMap", 512, lambda size: {"data": {f"{at:032}": "x" * 224 for at in range(size // 256)}}),
     "both maps": ("ConfigMap", 512, lambda size: {"data": {"a": "x" * (size // 2)}, "binaryData": {"b": encoded(size // 2)}}),
     "Secret": ("Secret", 512, lambda size: {"data": {"own": encoded(size)}}),
     "stringData": ("Secret", 512, lambda size: {"stringData": {"own": "x" * size}}),
@@ -39,6 +39,30 @@ def test_a_user_can_fill_only_half_of_a_limit(bench, filling):
     thing = held(bench, kind)
     bench.user.merge_patch(thing, patch((limit - 1) * KIB)).expect(200)
     assert f"{limit} KiB" in bench.user.merge_patch(thing, patch((limit + 1) * KIB)).expect(403).message
+
+
+def entry(size):
+    fields = {"f:spec": {"f:a": {"f:b": {f"f:{at:0250}": {} for at in range(size // 256)}}}}
+    return {"manager": "own", "operation": "Update", "apiVersion": "v1", "fieldsType": "FieldsV1", "fieldsV1": fields}
+
+
+METADATA = {
+    "finalizers": lambda _live, size: [f"example.com/{at:052}" for at in range(size // 64)],
+    "labels": lambda _live, size: {f"{at:032}": "x" * 32 for at in range(size // 64)},
+    "managedFields": lambda live, size: [*live["metadata"]["managedFields"], entry(size)],
+}
+
+
+@pytest.mark.essential
+@pytest.mark.parametrize("field", METADATA)
+def test_the_other_metadata_has_a_limit_too(bench, field):
+    thing = held(bench)
+
+    def fill(size):
+        return bench.user.merge_patch(thing, {"metadata": {field: METADATA[field](thing, size * KIB)}}, dryRun="All")
+
+    fill(32).expect(200)
+    assert "managedFields together within 128 KiB" in fill(129).expect(403).message
 
 
 @pytest.mark.essential
