@@ -19,6 +19,7 @@ resources:
 - role-watch.yaml
 - role-namespace.yaml
 - role-permits.yaml
+- cleanup.yaml
 - role-settings.yaml
 - roles-users.yaml
 - distributor.yaml

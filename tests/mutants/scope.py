@@ -54,6 +54,7 @@ SCOPE = {
     "policy.removal.access": "is_unapplied AccessRule.*",
     "policy.removal.containers": "*",
     "policy.removal.data": "*",
+    "policy.removal.substitute": "*",
     "policy.plan.subjects": "*",
     "manager.controller.current_tenancy": "*",
     "manager.reconcile.pruning.certainty": "*",

@@ -8,6 +8,7 @@
 {{- end }}
 {{- include "copyhold.documents" (list $ "manager/role-namespace.yaml") }}
 {{- include "copyhold.documents" (list $ "manager/role-settings.yaml") }}
+{{- include "copyhold.documents" (list $ "manager/cleanup.yaml") }}
 {{- if eq (toString .Values.tenants) "capsule" }}
 {{- include "copyhold.documents" (list $ "families/capsule/role-manager.yaml") }}
 {{- end }}

@@ -64,6 +64,7 @@ class ExecuteOptions:
     stopped: Stopped = never
     recreate: RecreateGuard = UNGUARDED
     created_by: CreatedBy | None = None
+    finalizing: bool = False  # the parent is deleted, often together with the roles of its ServiceAccount
 
 
 def failure_outcome(owner: Owner, decision: Decision, problem: Problem) -> Outcome:

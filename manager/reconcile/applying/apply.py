@@ -269,6 +269,7 @@ def _options(ctx: ReconcileContext, state: ParentState, hooks: ApplyHooks) -> Ex
         writers=hooks.turns.writers,
         stopped=hooks.stopped,
         recreate=guard_batch(ctx, state),
+        finalizing=parent.deleting,
     )
 
 

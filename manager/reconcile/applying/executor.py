@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from apis.problems import Blocked, Forbidden, Gone, Problem, Stale, Unavailable
 from apis.reasons import Reason
+from manager.common.logs import logger
 from manager.common.pacing import paced
 from manager.reconcile.actions.applying import apply, skip
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome, failure_outcome
@@ -20,6 +21,7 @@ from manager.reconcile.target_hooks import target_hooks_of
 from policy.plan.decide import PRUNES, Decision, Owner, Verb
 from policy.plan.order import Plan, steps
 from policy.plan.records import settle
+from policy.removal.substitute import controller_may_delete
 from policy.ssa.entries import version_test
 
 
@@ -77,7 +79,10 @@ async def _work(options: ExecuteOptions, owner: Owner, waiting: Iterator[Decisio
 
 
 async def execute_one(options: ExecuteOptions, owner: Owner, decision: Decision) -> Outcome:
-    """Execute one decision. If pruning is forbidden, retry with the ServiceAccount that is recorded for the target."""
+    """Execute one decision. If pruning is forbidden, retry with the ServiceAccount that is recorded for the target.
+
+    If that is forbidden too, the controller itself deletes the bindings and Secrets of a deleted parent.
+    """
     try:
         return await _act(options, owner, decision)
     except Problem as problem:
@@ -91,6 +96,14 @@ async def execute_one(options: ExecuteOptions, owner: Owner, decision: Decision)
 
 
 async def _failure(options: ExecuteOptions, owner: Owner, decision: Decision, problem: Problem) -> Outcome:
+    is_denied = isinstance(problem, Forbidden) and problem.reason != Reason.REFUSED  # by RBAC, and not by admission
+    if is_denied and options.finalizing and controller_may_delete(decision, owner):
+        try:
+            return await remove(options, replace(owner, as_controller=True), decision)
+        except Blocked as own:  # the status keeps the remedy for the ServiceAccount
+            logger().warning("the controller may not delete the target either", target=str(decision.key), reason=str(own.reason))
+        except Problem as own:
+            return failure_outcome(owner, decision, own)
     explained = await options.denials.explain_write(options.cluster, problem, decision, owner)
     return failure_outcome(owner, decision, explained)
 

@@ -30,7 +30,9 @@ mount -t tmpfs none "$0" && exec "$@"
 class Pod:
     """A container of the release, run as a process with its arguments, its ServiceAccount and a read-only root file system."""
 
-    def __init__(self, access: Access, folder: Path, pod: Manifest, *more: str, namespace: str = NAMESPACE) -> None:
+    def __init__(
+        self, access: Access, folder: Path, pod: Manifest, *more: str, namespace: str = NAMESPACE, source: Path = ROOT
+    ) -> None:
         token = access.account_token(namespace, pod["serviceAccountName"])
         config = access.kubeconfig(folder / f"{pod['serviceAccountName']}.config", token=token)
         (container,) = pod["containers"]
@@ -41,7 +43,7 @@ class Pod:
         with self._log.open("wb") as out:
             self.process = subprocess.Popen(
                 tethered(*_read_only_root(scratch), sys.executable, "-m", "manager.cli", *container["args"], *given),
-                cwd=ROOT,
+                cwd=source,
                 env=environment() | {"TMPDIR": str(scratch)} | variables(tmp=scratch),
                 stdin=subprocess.DEVNULL,
                 stdout=out,

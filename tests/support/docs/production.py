@@ -15,6 +15,7 @@ from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.deploy.release import Pod, running
 from tests.support.docs.commands import environment as environment
 from tests.support.helm import CHART, Helm
+from tests.support.process import ROOT
 from tests.support.rbac import allowed
 
 NAMESPACE = "copyhold-system"
@@ -27,20 +28,26 @@ def production_cluster(kubectl: Path, helm: Helm, folder: Path, own_values: Mani
         helm = Helm(helm.program, folder, own.access.kubeconfig(folder / "administrator"))
         values = helm.given(own_values)
         helm.said("install", "copyhold", str(CHART), "--namespace", NAMESPACE, "--create-namespace", *values)
-        eventually(lambda: [api.list(kind.api_version, kind.kind).expect(200) for kind in kinds()])
-        pod = api.get(ref("apps/v1", "Deployment", "copyhold", NAMESPACE)).expect(200).body["spec"]["template"]["spec"]
-        user = f"system:serviceaccount:{NAMESPACE}:{pod['serviceAccountName']}"
-        assert not allowed(api, user, verb="impersonate", resource="serviceaccounts", namespace="default", name="default")
-
-        # No Pod runs behind the Service.
-        pod["containers"][0]["args"] = [word for word in pod["containers"][0]["args"] if not word.startswith("--admission")]
-        outside = ("--listen", "127.0.0.1:0", "--admission-url", "https://127.0.0.1:0", "--log-json")
-        with running(Pod(own.access, folder, pod, *outside, namespace=NAMESPACE)) as controller:
-            controller.told("running")
-            # A new API server refuses namespaces until it knows the kind of a policy's parameters.
-            eventually(lambda: api.create(ref("v1", "Namespace", "probe"), dryRun="All").expect(201), timeout=90)
+        with installed_controller(own.access, api, folder):
+            user = f"system:serviceaccount:{NAMESPACE}:copyhold"
+            assert not allowed(api, user, verb="impersonate", resource="serviceaccounts", namespace="default", name="default")
             yield own.access
-            assert controller.end() == 0, controller.text
+
+
+@contextmanager
+def installed_controller(access: Access, api: Api, folder: Path, source: Path = ROOT) -> Iterator[None]:
+    """Run the installed Deployment as a process within the block, with the code of the checkout `source`."""
+    eventually(lambda: [api.list(kind.api_version, kind.kind).expect(200) for kind in kinds()])
+    pod = api.get(ref("apps/v1", "Deployment", "copyhold", NAMESPACE)).expect(200).body["spec"]["template"]["spec"]
+    # No Pod runs behind the Service.
+    pod["containers"][0]["args"] = [word for word in pod["containers"][0]["args"] if not word.startswith("--admission")]
+    outside = ("--listen", "127.0.0.1:0", "--admission-url", "https://127.0.0.1:0", "--log-json")
+    with running(Pod(access, folder, pod, *outside, namespace=NAMESPACE, source=source)) as controller:
+        controller.told("running")
+        # A new API server refuses namespaces until it knows the kind of a policy's parameters.
+        eventually(lambda: api.create(ref("v1", "Namespace", "probe"), dryRun="All").expect(201), timeout=90)
+        yield
+        assert controller.end() == 0, controller.text
 
 
 @pytest.fixture

@@ -1,0 +1,102 @@
+"""A parent that is deleted with its ServiceAccount and a hand-written role leaves no copied Secret and no binding."""
+
+import pytest
+
+from tests.deploy.values import SETS
+from tests.support.api import eventually, ref
+from tests.support.deploy.access import MANAGER
+from tests.support.helm import named
+from tests.support.stage import RBAC, VERSION, group
+
+pytestmark = pytest.mark.soak
+
+ADMIN = {"apiGroup": RBAC, "kind": "ClusterRole", "name": "admin"}
+BINDING = ref(f"{RBAC}/v1", "RoleBinding", "contractor") | {
+    "roleRef": ADMIN,
+    "subjects": [{"apiGroup": RBAC, "kind": "User", "name": "carol"}],
+}
+
+
+def secret(name, namespace=None):
+    return ref("v1", "Secret", name, namespace) | {"stringData": {"password": name}}
+
+
+def account_with_role(name):
+    """A ServiceAccount, its role and its binding."""
+    rules = [
+        {"apiGroups": ["", RBAC], "resources": ["secrets", "rolebindings"], "verbs": ["*"]},
+        {"apiGroups": [RBAC], "resources": ["clusterroles"], "verbs": ["bind"]},
+    ]
+    subjects = [{"kind": "ServiceAccount", "name": name, "namespace": "copyhold-accounts"}]
+    return [
+        ref("v1", "ServiceAccount", name, "copyhold-accounts"),
+        ref(f"{RBAC}/v1", "ClusterRole", name) | {"rules": rules},
+        ref(f"{RBAC}/v1", "ClusterRoleBinding", name) | {"roleRef": ADMIN | {"name": name}, "subjects": subjects},
+    ]
+
+
+def parent_of(name, tenant, *groups):
+    spec = {"serviceAccount": {"name": name}, "tenantSelector": {"matchLabels": {"tenant": tenant}}, "resources": list(groups)}
+    return ref(VERSION, "GlobalTenantResource", name) | {"spec": spec}
+
+
+def copy_of(installation, name):
+    installation.api.create(secret(name, "default")).expect(201)
+    return group(namespacedItems=[{"apiVersion": "v1", "kind": "Secret", "namespace": "default", "name": name}])
+
+
+def created(installation, parent):
+    """Apply a parent with its permissions, and return these."""
+    permissions = account_with_role(parent["metadata"]["name"])
+    installation.kubectl("apply -f -", *permissions, parent)
+    installation.ready(parent)
+    return permissions
+
+
+@pytest.mark.parametrize("order", ["last", "first", "only-the-role"])
+def test_the_copy_and_the_binding_are_deleted(installation, order):
+    installation.tenant(order, order)
+    parent = parent_of(order, order, copy_of(installation, order), group(BINDING))
+    permissions = created(installation, parent)
+    targets = [secret(order, order), BINDING | {"metadata": {"name": "contractor", "namespace": order}}]
+    assert all(map(installation.exists, targets))
+
+    files = {"last": [*permissions, parent], "first": [parent, *permissions], "only-the-role": [permissions[1], parent]}
+    installation.kubectl("delete --timeout=40s -f -", *files[order])
+    assert not any(map(installation.exists, targets))
+    assert installation.exists(secret(order, "default"))
+
+
+def test_data_and_adopted_shared_and_orphaned_targets_stay(installation):
+    installation.tenant("kept", "kept")
+    installation.api.create(secret("adopted", "kept")).expect(201)
+    created(installation, parent_of("other", "kept", group(secret("shared"))))
+    parent = parent_of(
+        "kept",
+        "kept",
+        group(secret("generated"), policy={"condition": "object == null", "disposable": True}),
+        group(secret("adopted"), policy={"creation": "Merge"}),
+        group(secret("orphaned"), BINDING, policy={"deletion": "Orphan"}),
+        group(secret("shared"), secret("plain")),
+    )
+    installation.kubectl("delete --wait=false -f -", *created(installation, parent), parent)
+
+    eventually(lambda: not installation.exists(parent), timeout=120)
+    left = installation.api.list("v1", "Secret", "kept").expect(200).body["items"]
+    assert {each["metadata"]["name"] for each in left} == {"generated", "adopted", "orphaned", "shared"}
+    assert installation.exists(BINDING | {"metadata": {"name": "contractor", "namespace": "kept"}})
+
+
+@pytest.mark.parametrize("labels", [{}, {"parent.copyhold.dev/f00d": "adopted"}], ids=["unmanaged", "adopted"])
+def test_admission_keeps_the_controller_from_deleting_other_secrets(installation, labels):
+    manifest = secret(f"other-{len(labels)}", "default")
+    manifest["metadata"]["labels"] = labels
+    installation.api.create(manifest).expect(201)
+    assert "copyhold-controller-secrets" in installation.api.as_user(MANAGER).delete(manifest).expect(403).message
+
+
+@pytest.mark.parametrize("values", SETS.values(), ids=SETS)
+def test_every_set_of_values_has_the_permission_and_its_policy(helm, values):
+    rendered = helm.rendered(values)
+    assert named(rendered, "ClusterRoleBinding", "copyhold-cleanup")
+    assert named(rendered, "ValidatingAdmissionPolicyBinding", "copyhold-controller-secrets")
