@@ -23,6 +23,12 @@ spec:
       key.startsWith('parent.copyhold.dev/') && oldObject.metadata.labels[key] == 'created')
     message: the Copyhold controller may delete only the Secrets that a parent or a permit has created
     reason: Forbidden
+  # The other policies add a finalizer. The response then has the content of the Secret, also in a dry run.
+  - expression: >-
+      request.?options.?propagationPolicy.orValue('Background') == 'Background'
+      && !request.?options.?orphanDependents.orValue(false)
+    message: the Copyhold controller may delete a Secret only in the background
+    reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -32,6 +32,7 @@ from manager.admission.sync import delete, put
 from manager.kube.interfaces import Cluster
 from manager.kube.retries import retry_on
 from manager.transport.proxy import authority
+from policy.upgrade.webhooks import retired_configuration
 
 NAME = "copyhold"
 PERMITS = "/permits"
@@ -199,8 +200,7 @@ async def keep(
     """
     wanted, optional = asked.manifests(place, bundle, reach), asked.optional(place, reach)
     if asked.permits:
-        # Releases up to 0.7.0 registered this configuration on Kubernetes 1.29. It fails closed, and no replica serves it.
-        await delete(cluster, VALIDATING, f"{reach.name}-policies")
+        await delete(cluster, VALIDATING, retired_configuration(reach.name))
     written = []
     for manifest in wanted:
         name = manifest["metadata"]["name"]

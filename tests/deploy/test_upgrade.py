@@ -170,7 +170,7 @@ def test_install_upgrade_and_uninstall_with_kubectl(
         kubectl("apply", f"--server-side={server_side}", f"--force-conflicts={is_switch}", "-k", str(folder))
 
     def remove() -> None:
-        kubectl("delete", "-k", str(checkouts[1]))
+        kubectl("delete", "-k", str(checkouts[1]), "--ignore-not-found")
 
     exercise(own, checkouts, apply, remove, clears=not after)
 

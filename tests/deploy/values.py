@@ -61,7 +61,7 @@ EVERYTHING: Manifest = {
     },
     "templatesV2": {"additionalRules": [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["*"]}]},
     "charts": {"room": "1Gi"},
-    "allowServiceAccounts": ["kube-system/replicator", "elsewhere/other"],
+    "allowServiceAccounts": ["kube-system/replicator", "default/other"],
     "watch": {"kinds": WIDGETS},
     "permits": {
         "incidentOptions": ["metrics", "events", "debug"],
@@ -106,7 +106,7 @@ EVERYTHING: Manifest = {
     "prometheusRule": {"enabled": True, "labels": {"release": "prometheus"}, "runbookUrl": "https://docs.example/monitoring"},
     "grafanaDashboard": {"enabled": True, "annotations": {"grafana_folder": "Platform"}},
 }
-"""Enables or changes every value, except `impersonation`, which adds roles to other namespaces."""
+"""Enables or changes every value, except `impersonation`."""
 
 LIMITED: Manifest = {"impersonation": {"serviceAccounts": ["*/deployer"]}}
 UNLIMITED: Manifest = {"impersonation": {"serviceAccounts": ["*/*"]}}

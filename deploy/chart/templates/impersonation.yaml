@@ -3,7 +3,8 @@
 {{- $self := include "copyhold.serviceAccountName" . }}
 {{- $whole := (.Values.impersonation).namespaces | default list | uniq }}
 {{- range $whole }}
-{{- if has . (list "kube-system" $.Release.Namespace) }}
+{{- /* accounts-namespace.yaml refuses a release in copyhold-accounts, with its own remedy. */}}
+{{- if and (has . (list "kube-system" $.Release.Namespace)) (ne . "copyhold-accounts") }}
 {{- fail (printf "impersonation.namespaces: %s has privileged ServiceAccounts; list those that you need in impersonation.serviceAccounts" .) }}
 {{- end }}
 {{- end }}

@@ -95,6 +95,19 @@ def test_admission_keeps_the_controller_from_deleting_other_secrets(installation
     assert "copyhold-controller-secrets" in installation.api.as_user(MANAGER).delete(manifest).expect(403).message
 
 
+@pytest.mark.parametrize(
+    "options", [{"propagationPolicy": "Orphan"}, {"propagationPolicy": "Foreground"}, {"orphanDependents": True}]
+)
+def test_a_deletion_does_not_show_the_controller_a_secret(installation, options):
+    """With `watch.secrets: false`, the controller may not read it."""
+    manifest = secret("created", "default")
+    manifest["metadata"]["labels"] = {"parent.copyhold.dev/f00d": "created"}
+    installation.api.apply(manifest).expect(200, 201)
+    controller, path = installation.api.as_user(MANAGER), "/api/v1/namespaces/default/secrets/created"
+    assert "data" not in controller.request("DELETE", path, {"dryRun": ["All"]}).expect(200).body
+    assert "only in the background" in controller.request("DELETE", path, options | {"dryRun": ["All"]}).expect(403).message
+
+
 @pytest.mark.parametrize("values", SETS.values(), ids=SETS)
 def test_every_set_of_values_has_the_permission_and_its_policy(helm, values):
     rendered = helm.rendered(values)

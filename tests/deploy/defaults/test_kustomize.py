@@ -22,7 +22,7 @@ def test_deleting_the_base_keeps_the_service_accounts_of_parents(realserver, tmp
         eventually(lambda: allowed("copyhold-accounts", "baseline") and allowed("shop", "copyhold-runner"))
         assert not allowed("shop", "default")
 
-        site.kubectl("delete -k deploy/manager")
+        site.kubectl("delete -k deploy/manager --ignore-not-found")
         assert not site.exists(ref("v1", "Namespace", NAMESPACE))
         assert site.api.get(ref("v1", "Namespace", "copyhold-accounts")).expect(200).body["status"]["phase"] == "Active"
         assert site.exists(ref("v1", "ServiceAccount", "baseline", "copyhold-accounts"))

@@ -1,6 +1,6 @@
 """A cluster with the permissions and the flags of the chart's default values."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from pathlib import Path
 
@@ -22,9 +22,13 @@ NAMESPACE = "copyhold-system"
 
 
 @contextmanager
-def production_cluster(kubectl: Path, helm: Helm, folder: Path, own_values: Manifest | None = None) -> Iterator[Access]:
+def production_cluster(
+    kubectl: Path, helm: Helm, folder: Path, own_values: Manifest | None = None, existing: Sequence[Manifest] = ()
+) -> Iterator[Access]:
     """A new control plane with the release. Its controller runs as a process, with the ServiceAccount of the chart."""
     with RealServer(kubectl.parent) as own, Api(own.access.url, own.access.ca, own.access.token) as api:
+        for manifest in existing:
+            api.create(manifest).expect(201)
         helm = Helm(helm.program, folder, own.access.kubeconfig(folder / "administrator"))
         values = helm.given(own_values)
         helm.said("install", "copyhold", str(CHART), "--namespace", NAMESPACE, "--create-namespace", *values)
