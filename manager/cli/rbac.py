@@ -52,8 +52,8 @@ def rbac(names: tuple[str, ...], scope: str, **given: Any) -> int:
     templates that KIND/NAME names, or else those in the files. A permit stands for its template. With only -f, no cluster is
     needed. With a cluster, the roles also cover the targets that still have to be pruned.
 
-    Each parent gets its own roles, without wildcards. Warnings on standard error say what the command cannot know, and what to
-    review before you apply the output. The command changes nothing.
+    Each parent must name its ServiceAccount, and gets its own roles, without wildcards. Warnings on standard error say what the
+    command cannot know, and what to review before you apply the output. The command changes nothing.
 
     \b
     Examples:

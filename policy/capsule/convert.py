@@ -20,6 +20,7 @@ from policy.capsule.hand_over import status_account
 from policy.capsule.metadata import IDENTITY, converted_metadata, non_empty, without_unset
 from policy.capsule.model import NATIVE_KINDS, Block, Replication, Spec
 from policy.capsule.own_kinds import object_warnings, template_warnings
+from policy.rbac.own_account import RUNNER
 from policy.ssa.fields import step
 
 _SYNTAX = re.compile(r"\{\{(.*?)\}\}|\{[{%#]", re.DOTALL)
@@ -143,9 +144,9 @@ class _Converter:
         for candidate in (given, status_account(self._replication)):
             if home and candidate is not None and candidate.namespace == home:
                 return {"name": candidate.name}
-        remedy = "grant it the permissions, or name a ServiceAccount of the same namespace"
-        self._warn("spec.serviceAccount", f"is not set, so Copyhold impersonates the ServiceAccount `default`: {remedy}")
-        return None
+        remedy = "print its permissions with --rbac, or name another ServiceAccount of the same namespace"
+        self._warn("spec.serviceAccount", f"is not set, so the output names the ServiceAccount {RUNNER}: {remedy}")
+        return {"name": RUNNER}
 
     def _policy(self, block: Block) -> Manifest:
         """Capsule deletes data without a confirmation, so a group that prunes is disposable."""

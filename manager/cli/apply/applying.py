@@ -15,6 +15,7 @@ from manager.cli.common import Progress, say
 from manager.cli.signals import aborting_on_signals
 from manager.client.apply.change import ChangeSet, check_change, only_widens, plan_change, write_change
 from manager.client.apply.following import reconcile
+from manager.client.apply.naming import with_accounts
 from manager.client.apply.roles import final_roles, narrow, needed_roles, wanted_roles
 from manager.client.apply.session import Forecast, Session
 from manager.client.apply.waiting_permits import waiting_permit_warnings
@@ -33,7 +34,12 @@ async def apply_files(paths: tuple[str, ...], options: Options) -> int:
     """Apply the objects of these files, and return the exit code."""
     found = read_files(paths, options)
     async with opened(options) as session:
-        return await apply_objects(session, await in_namespaces(session, found, options), options)
+        found = await in_namespaces(session, found, options)
+        if not options.skip_rbac:
+            found, notes = await with_accounts(session, found)
+            for note in notes:
+                say(f"copyhold: note: {note}")
+        return await apply_objects(session, found, options)
 
 
 async def apply_objects(

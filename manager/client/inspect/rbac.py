@@ -38,6 +38,7 @@ from policy.rbac.generated import (
 )
 from policy.rbac.needs import Needs, Outline, ResourceName, RoleScope, needs, read_kinds, source_kind, written_kinds
 from policy.rbac.outlines import of_parent, of_permit_template
+from policy.rbac.own_account import check_named
 from policy.rbac.permissions import (
     BINDINGS,
     ROLES,
@@ -311,6 +312,7 @@ class _Builder:
         return outline, intent.identity
 
     async def _add_account(self, subject: Parent, explicit: Identity | None, records: Sequence[Record]) -> Identity:
+        check_named(subject)
         family, recorded = subject.kind.family, {record.account for record in records if record.account}
         if family is Family.NATIVE:  # its records may have the ServiceAccount of an earlier spec
             recorded = set()
@@ -326,12 +328,9 @@ class _Builder:
             raise refusal.reworded(f"{subject}: {refusal}")
         if exposed := exposure(subject, self.cache.tenancy.owner, accounts):
             self._warn(subject, exposed)
-        title = f"ServiceAccount {identity.namespace}/{identity.name}"
         if family is not Family.NATIVE:
+            title = f"ServiceAccount {identity.namespace}/{identity.name}"
             self._warn(subject, f"all instances share {title}, so each of them can use these permissions: review them")
-        elif explicit is None:
-            place = f"spec.{account_field(subject)}"
-            self._warn(subject, f"others use the default {title} too, and get these permissions: set {place} to avoid that")
         # An apply of a bare ServiceAccount would remove fields from one that another manifest defines.
         live = await self.planner.reader.get(SERVICE_ACCOUNTS, identity.namespace, identity.name)
         shipped = identity.name == "default" or identity == Identity(accounts.manager_namespace, _SHIPPED[family])

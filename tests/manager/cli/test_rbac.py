@@ -293,9 +293,6 @@ def test_parents_share_only_the_service_account() -> None:
     first = printed_rbac(given=[one]).objects
     assert printed_rbac(given=[one, *first]).objects == first
     assert printed_rbac(given=[one, ref("v1", "ServiceAccount", "runner", "platform")]).objects == first[:-1]
-    found = printed_rbac(given=[gtr({"targets": [MAP]}, serviceAccount=None)])
-    assert [each["kind"] for each in found.objects] == ["ClusterRole", "ClusterRoleBinding"] * 3
-    assert "the default ServiceAccount copyhold-system/distributor" in found.warnings
 
 
 def test_a_role_of_an_earlier_output_that_is_obsolete_is_reported() -> None:

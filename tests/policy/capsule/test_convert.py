@@ -157,8 +157,8 @@ def test_metadata_set_by_the_server_and_by_capsule_is_dropped() -> None:
     assert [place.partition("[")[0][9:] for place in places(result.warnings)] == ["namespace", "annotations", "ownerReferences"]
 
 
-@pytest.mark.parametrize(("last", "account"), [("solar-dev", {"name": "robot"}), ("capsule-system", None)])
-def test_a_tenant_resource_keeps_the_default_of_its_namespace(last: str, account: Manifest | None) -> None:
+@pytest.mark.parametrize(("last", "account"), [("solar-dev", {"name": "robot"}), ("capsule-system", {"name": "copyhold-runner"})])
+def test_a_tenant_resource_always_names_a_service_account(last: str, account: Manifest) -> None:
     result = converted(namespace="solar-dev", status={"serviceAccount": {"namespace": last, "name": "robot"}})
     assert result.manifest["spec"].get("serviceAccount") == account
 
@@ -183,7 +183,8 @@ def test_the_cluster_role_covers_what_is_read_and_written() -> None:
 
 def test_a_tenant_gets_no_permissions_outside_its_namespaces() -> None:
     status = {"processedItems": [{"group": RBAC, "kind": "RoleBinding", "namespace": "b"}]}
-    (role, *bindings), _ = rbac(converted({"rawItems": [BINDING]}, namespace="a", status=status))
+    (account, role, *bindings), _ = rbac(converted({"rawItems": [BINDING]}, namespace="a", status=status))
+    assert {account["metadata"]["name"], *(one["subjects"][0]["name"] for one in bindings)} == {"copyhold-runner"}
     assert [(one["kind"], one["metadata"]["namespace"]) for one in bindings] == [("RoleBinding", "a"), ("RoleBinding", "b")]
     assert [rule["resources"] for rule in role["rules"]] == [["rolebindings"]]
     assert rbac(converted(namespace="a", status={"serviceAccount": {"namespace": "a", "name": "default"}}))[0] == []
