@@ -3,12 +3,22 @@
 from collections.abc import Mapping
 
 from apis.intent import Family
+from apis.kind import NATIVE
 from manager.admission.server import Handler
 from manager.kube.interfaces import ClusterReader
 from manager.stakater.admission.collection import CollectionWebhook
 from manager.stakater.admission.drift import Drift
-from manager.stakater.admission.hooks import COLLECTED, DRIFT, asked_kinds, collection_path, path_of
+from manager.stakater.admission.hooks import (
+    COLLECTED,
+    DRIFT,
+    asked_kinds,
+    collection_path,
+    namespaced_instance,
+    parameters_path,
+    path_of,
+)
 from manager.stakater.admission.instances import InstanceWebhook
+from manager.stakater.admission.parameters import ParameterWebhook
 from manager.stakater.admission.templates import TemplateWebhook
 from policy.account import Accounts
 
@@ -21,6 +31,8 @@ def handlers(
     for kind in asked_kinds(families):
         webhook = InstanceWebhook(world, kind, missing_template) if kind.is_parent else TemplateWebhook(world, kind)
         asked[path_of(kind)] = webhook.review
+    for family in families - NATIVE:
+        asked[parameters_path(family)] = ParameterWebhook(world, namespaced_instance(family), missing_template).review
     for family in families & COLLECTED:
         asked[collection_path(family)] = CollectionWebhook(world, family).review
     if Family.V2 in families:

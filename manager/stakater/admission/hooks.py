@@ -4,6 +4,7 @@
 | --- | --- | --- |
 | `vtemplate.to.kb.io`, `vtemplate.kb.io` | deletion of a Template | `/validate-<group>-v1alpha1-template` |
 | the others of v1 and legacy | creation of an instance, or a change of its spec | `/validate-<group>-v1alpha1-<kind>` |
+| `parameters.<group>` | a namespaced instance with special characters in a value | `/parameters/<API group>` |
 | `collection.<group>` | garbage collection of an object of a v1 or legacy instance | `/collection/<API group>` |
 | `drift.templates.v2.stakater.com` | update or deletion of an output of a strict Template | `/drift` |
 
@@ -20,7 +21,7 @@ from apis.kind import EVERY, NATIVE, Kind, kinds, parents
 from apis.meta import MANAGED, Manifest
 from apis.stakater import V2
 from manager.admission.policies import IS_MANAGER, MAY_WRITE_RECORDS, NOT_A_PERMIT, NOT_SYSTEM, VALIDATING
-from manager.admission.restores import UPDATES_FROM_BACKUP
+from manager.admission.restores import UPDATES_FROM_BACKUP, restore_name
 from manager.admission.webhooks import EVERYWHERE, Place, WebhookScope, configuration, webhook
 
 DRIFT = "/drift"
@@ -46,6 +47,20 @@ _NOT_SYSTEM_OR_CONTROLLER = [
 _NOT_A_RESTORE = {
     "name": "not-a-restore",
     "expression": f"!(request.operation == 'UPDATE' && {UPDATES_FROM_BACKUP} && {MAY_WRITE_RECORDS})",
+}
+_NOT_A_RESTORED_INSTANCE = {
+    "name": "not-a-restore",
+    "expression": (
+        f"!((request.operation == 'CREATE' ? {restore_name('object')} != '' : {UPDATES_FROM_BACKUP}) && {MAY_WRITE_RECORDS})"
+    ),
+}
+# It selects every value that `policy.stakater.plain_values` refuses, so an outage does not block the other instances.
+_HAS_SPECIAL_VALUE = {
+    "name": "has-special-characters",
+    "expression": (
+        "object.?spec.?parameters.orValue([]).exists(p, ['value', 'defaultValue'].exists(f,"
+        " f in p && type(p[f]) == string && !p[f].matches('^[-A-Za-z0-9._/:@=+]*$')))"
+    ),
 }
 
 COLLECTOR = "system:serviceaccount:kube-system:generic-garbage-collector"
@@ -102,6 +117,16 @@ def collection_path(family: Family) -> str:
     return f"/collection/{family}"
 
 
+def parameters_path(family: Family) -> str:
+    """The path of an API group's webhook for the parameters of namespaced instances."""
+    return f"/parameters/{family}"
+
+
+def namespaced_instance(family: Family) -> Kind:
+    """The kind TemplateInstance of an API group."""
+    return next(kind for kind in parents(frozenset({family})) if kind.namespaced)
+
+
 def _collection_webhook(family: Family, place: Place, bundle: str) -> Manifest:
     kind, *_ = parents(frozenset({family}))
     is_owned = f"oldObject.metadata.?ownerReferences.orValue([]).exists(r, r.apiVersion == '{kind.api_version}')"
@@ -116,9 +141,19 @@ def _collection_webhook(family: Family, place: Place, bundle: str) -> Manifest:
 
 
 def _hooks(family: Family, place: Place, bundle: str) -> list[Manifest]:
+    parameters = _parameters_webhook(namespaced_instance(family), place, bundle)
     if family is Family.V2:
-        return [_drift_webhook(place, bundle)]
-    return [_kind_webhook(kind, place, bundle) for kind in asked_kinds(frozenset({family}))]
+        return [_drift_webhook(place, bundle), parameters]
+    return [*(_kind_webhook(kind, place, bundle) for kind in asked_kinds(frozenset({family}))), parameters]
+
+
+def _parameters_webhook(kind: Kind, place: Place, bundle: str) -> Manifest:
+    rule = {"apiGroups": [kind.group], "apiVersions": [kind.version], "operations": ["CREATE", "UPDATE"]}
+    return webhook(place, bundle, parameters_path(kind.family), f"parameters.{kind.group}", seconds=SECONDS, failure="Fail") | {
+        "rules": [rule | {"resources": [kind.plural]}],
+        "sideEffects": "None",
+        "matchConditions": [*_CHANGED, _HAS_SPECIAL_VALUE, _NOT_A_RESTORED_INSTANCE],
+    }
 
 
 def _kind_webhook(kind: Kind, place: Place, bundle: str) -> Manifest:

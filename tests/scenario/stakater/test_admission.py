@@ -167,3 +167,58 @@ def test_strict_output_is_editable_after_its_template_is_force_deleted(stage: Te
     force_away(stage, ref(f"{V2}/{V2_VERSION}", "Template", stage.name("app"), stage.home))
     stage.api.merge_patch(strict, {"data": {"bound": "x"}}).expect(200)
     assert stage.read(strict)["data"]["bound"] == "x"
+
+
+INJECTION = "a}, {kind: User, name: mallory"
+VIEWERS = """
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: viewers}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view}
+subjects: [{kind: Group, name: {{ .TEAM }}}]
+"""
+
+
+def viewers_instance(stage: TemplateStage, group: str, value: str) -> tuple[Manifest, Manifest]:
+    """A Go template that does not check its parameter, and the manifest of an instance."""
+    if group == V2:
+        template = stage.v2_template(
+            "app", stage.home, VIEWERS.replace(".TEAM", ".parameters.TEAM"), parameters=[{"name": "TEAM"}]
+        )
+        spec: Manifest = {"templateRef": {"name": template["metadata"]["name"], "namespace": stage.home}}
+    else:
+        template = stage.template("app", group=group, gotemplate=VIEWERS, parameters=[{"name": "TEAM"}])
+        spec = {"template": template["metadata"]["name"]}
+    body = ref(template["apiVersion"], "TemplateInstance", stage.name("app"), stage.home)
+    return template, stage.marked(body | {"spec": spec | {"parameters": [{"name": "TEAM", "value": value}]}})
+
+
+@pytest.mark.essential(only=V2)
+@pytest.mark.e2e(but=V2)
+@pytest.mark.parametrize("group", [V1, LEGACY, V2])
+def test_a_parameter_with_yaml_is_refused_until_the_template_checks_it(
+    stage: TemplateStage, admission: TemplateWebhookServer, group: str
+) -> None:
+    template, instance = viewers_instance(stage, group, INJECTION)
+    message = stage.api.create(instance, dryRun="All").expect(403).message
+    assert "the value of TEAM has other characters than letters, digits and ._-/:@=+" in message
+    assert "mallory" not in message
+
+    plain = stage.create(instance | {"spec": instance["spec"] | {"parameters": [{"name": "TEAM", "value": "oidc:shop"}]}})
+    stage.api.merge_patch(plain, {"spec": instance["spec"]}).expect(403)
+    checked = [{"name": "TEAM", "type": "string"} if group == V2 else {"name": "TEAM", "validation": "^[a-z ]+$"}]
+    stage.api.merge_patch(template, {"spec": {"parameters": checked}} if group == V2 else {"parameters": checked}).expect(200)
+    stage.api.merge_patch(plain, {"spec": {"parameters": [{"name": "TEAM", "value": "shop team"}]}}).expect(200)
+
+
+@pytest.mark.e2e
+def test_an_outage_blocks_only_special_values_and_an_administrator_can_restore_them(
+    stage: TemplateStage, admission: TemplateWebhookServer
+) -> None:
+    _, instance = viewers_instance(stage, V2, "shop team")
+    admission.down()
+    stage.api.create(instance, dryRun="All").expect(500)
+    values = [{"name": "TEAM", "value": "shop"}, {"name": "SIZE", "value": 3}]
+    stage.api.create(instance | {"spec": instance["spec"] | {"parameters": values}}, dryRun="All").expect(201)
+    instance["metadata"]["labels"]["velero.io/restore-name"] = "monday"
+    stage.api.create(instance, dryRun="All").expect(201)

@@ -5,7 +5,7 @@ import pytest
 from apis.intent import Family
 from apis.kind import EVERY, NATIVE
 from apis.meta import Manifest
-from apis.stakater import LEGACY, V1
+from apis.stakater import LEGACY, V1, V2
 from manager.admission.webhooks import EVERYWHERE, Url, WebhookScope
 from manager.stakater.admission.handlers import handlers
 from manager.stakater.admission.hooks import configurations
@@ -41,9 +41,10 @@ def test_webhook_matches_the_one_of_template_operator(
     assert (hook["failurePolicy"], hook["sideEffects"], hook["admissionReviewVersions"]) == ("Fail", "None", ["v1"])
 
 
-def test_the_other_webhooks_are_for_drift_and_garbage_collection() -> None:
+def test_the_other_webhooks_are_for_drift_parameters_and_garbage_collection() -> None:
     assert hooks().keys() - {name for _, name, *_ in PUBLISHED} == {
         "drift.templates.v2.stakater.com",
+        *(f"parameters.{group}" for group in (V1, LEGACY, V2)),
         f"collection.{V1}",
         f"collection.{LEGACY}",
     }
