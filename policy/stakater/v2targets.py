@@ -1,4 +1,4 @@
-"""Enforces `spec.targetNamespaces` of a v2 Template, and keeps its objects out of reserved namespaces."""
+"""Enforces `spec.targetNamespaces` of a v2 Template, and keeps its objects out of reserved namespaces and other Tenants."""
 
 from collections.abc import Mapping
 
@@ -7,6 +7,8 @@ from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.stakater.v2template import EVERYWHERE, NamespaceList, TargetNamespaces
 from policy.accounts_namespace import check_outside
+from policy.stakater.tenants import tenant_of
+from policy.tenancy import Tenancy
 
 
 def check_target(targets: TargetNamespaces | None, template: Ref, namespace: str, labels: Mapping[str, str]) -> None:
@@ -39,13 +41,44 @@ def _lists(names: NamespaceList, namespace: str) -> bool:
 
 
 def check_output(ref: Ref, reserved: frozenset[str], source: str) -> None:
-    """Raise Invalid for a `reserved` namespace or an object in it. Otherwise any Template author could replace Copyhold's keys.
-
-    For all other namespaces, the ServiceAccount's permissions decide.
-    """
+    """Raise Invalid for a `reserved` namespace or an object in it. Any Template author could replace Copyhold's keys there."""
     check_outside(ref, reserved, source)
     namespace = ref.name if (ref.group, ref.kind) == ("", "Namespace") else ref.namespace
     if namespace in reserved:
         what = f"{source}: {ref.api_version}/{ref.kind} {ref.name}"
         message = f"{what}: Templates cannot write to {namespace}, the controller's namespace: name another one"
         raise Invalid(Reason.TEMPLATE_EXECUTION_FAILED, message)
+
+
+def _tenant(namespace: str, world: Tenancy) -> str:
+    """The Tenant comes first, because admission does not guard the label of Multi Tenant Operator."""
+    return world.owner.get(namespace) or tenant_of(namespace, world)
+
+
+def may_be_confined(template: Ref, world: Tenancy) -> bool:
+    """Whether a Template is in the namespace of a Tenant, or could be while the Tenants are not known."""
+    return bool(_tenant(template.namespace, world) or world.unknown or world.unclear)
+
+
+def check_confined(ref: Ref, template: Ref, home: str, world: Tenancy, source: str) -> None:
+    """Raise Blocked if a tenant's Template renders an object outside its Tenant and outside `home`, the instance's namespace.
+
+    `ref` has a namespace unless its kind is cluster-scoped. All Templates share one ServiceAccount, so RBAC cannot confine them.
+    """
+    if not may_be_confined(template, world) or ref.namespace in (home, template.namespace):
+        return
+    tenant = _tenant(template.namespace, world)
+    if tenant and ref.namespace and _tenant(ref.namespace, world) == tenant:
+        return
+
+    what, owner = f"{source}: {ref.api_version}/{ref.kind} {ref.name}", f"Template {template.namespace}/{template.name}"
+    if not tenant:
+        remedy = world.unknown or f"correct Tenant {', '.join(sorted(world.unclear))}"
+        raise Blocked(Reason.TEMPLATE_EXECUTION_FAILED, f"{what}: it is not known whether {owner} belongs to a Tenant: {remedy}")
+    place = f"in namespace {ref.namespace}" if ref.namespace else "cluster-scoped"
+    cause = f"{what} is {place}, but {owner} of Tenant {tenant} can write only in that Tenant and in the instance's namespace"
+    remedy = (
+        "remove the object from the Template, which deletes it if the instance has applied it,"
+        " or ask an administrator to create the Template in a namespace without a Tenant, and set spec.templateRef"
+    )
+    raise Blocked(Reason.TEMPLATE_EXECUTION_FAILED, f"{cause}: {remedy}")

@@ -24,7 +24,7 @@ from manager.stakater.v2.values import SECRETS, ValueReader
 from policy.stakater.v2labels import add_labels, check_deletion_policy, write_options
 from policy.stakater.v2lineage import Ancestry
 from policy.stakater.v2parameters import check, fallback, resolve
-from policy.stakater.v2targets import check_output, check_target
+from policy.stakater.v2targets import check_confined, check_output, check_target, may_be_confined
 from policy.tenancy import Unit, labels_of
 from policy.upgrade.instances import v2_kept_for
 from policy.upgrade.templates import stays_closed
@@ -73,6 +73,7 @@ async def _render_unit(
         credentials = partial(reader.secret, instance.template.namespace)
         engines = Engines(plan_ctx.renderer, library(plan_ctx).charts, credentials, now, library(plan_ctx), keep)
         documents, hooks = await _documents(plan_ctx, engines, spec, inputs.parent, context)
+        await _check_places(plan_ctx, instance.template, unit.namespace, documents)
         documents = [replace(each, lineage=ancestry.lineage(_key(each, unit), inputs.records)) for each in documents]
     except Problem as problem:
         return problem.reworded(withhold(problem.message, withheld))  # an object's name may come from a Secret
@@ -120,6 +121,23 @@ async def _documents(
         )
         for document in documents
     ], hooks
+
+
+async def _check_places(plan_ctx: PlanContext, template: Ref, home: str, documents: Sequence[Document]) -> None:
+    """Raise Blocked if a tenant's Template renders an object elsewhere. The instance then writes and prunes nothing."""
+    for document in documents if may_be_confined(template, plan_ctx.tenancy) else ():
+        ref = Ref.of(document.manifest)
+        namespace = (ref.namespace or home) if await _is_namespaced(plan_ctx, ref) else ""
+        check_confined(replace(ref, namespace=namespace), template, home, plan_ctx.tenancy, document.source)
+
+
+async def _is_namespaced(plan_ctx: PlanContext, ref: Ref) -> bool:
+    try:
+        return (await plan_ctx.reader.resource(ref.api_version, ref.kind)).namespaced
+    except Blocked as problem:
+        if problem.reason != Reason.KIND_UNKNOWN:
+            raise
+        return True  # the planner reports the kind, and applies nothing
 
 
 def _is_from_secret(parameter: ParameterValue) -> bool:

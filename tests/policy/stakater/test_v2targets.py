@@ -8,7 +8,8 @@ from apis.meta import Ref
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from apis.stakater.v2template import TargetNamespaces
-from policy.stakater.v2targets import check_output, check_target, is_permitted
+from policy.stakater.v2targets import check_confined, check_output, check_target, is_permitted
+from policy.tenancy import Tenancy
 
 TEMPLATE = Ref("templates.v2.stakater.com", "v2alpha1", "Template", "foo", "foo-template")
 TENANTS = {"selector": {"matchLabels": {"kind": "tenant"}}}
@@ -75,3 +76,38 @@ def test_nothing_is_written_to_the_controller_namespace(ref: Ref, refused: bool)
     with pytest.raises(Invalid, match=r"gotemplate, line 1: .* name another one") as caught:
         check_output(ref, reserved, "gotemplate, line 1")
     assert caught.value.reason is Reason.TEMPLATE_EXECUTION_FAILED
+
+
+def labelled(name: str, tenant: str) -> dict[str, Any]:
+    return {name: {"metadata": {"name": name, "labels": {"stakater.com/tenant": tenant}}}}
+
+
+OWNERS = {"foo": "solar", "solar-prod": "solar", "wind-dev": "wind", "wind-prod": "wind"}
+
+
+@pytest.mark.parametrize(
+    ("world", "namespace", "says"),
+    [
+        (Tenancy({}, {}, OWNERS), "solar-prod", ""),
+        (Tenancy({}, {}, OWNERS), "wind-dev", ""),
+        (Tenancy({}, {}, OWNERS), "wind-prod", "is in namespace wind-prod, but Template foo/foo-template of Tenant solar"),
+        (Tenancy({}, {}, OWNERS), "kube-system", "is in namespace kube-system"),
+        (Tenancy({}, {}, OWNERS), "", "is cluster-scoped"),
+        (Tenancy({}, labelled("foo", "wind"), OWNERS), "wind-prod", "of Tenant solar"),
+        (Tenancy({}, labelled("foo", "solar") | labelled("bar", "solar")), "bar", ""),
+        (Tenancy({}, labelled("foo", "solar") | labelled("bar", "wind")), "bar", "of Tenant solar"),
+        (Tenancy({}, {}, {"wind-prod": "wind"}), "wind-prod", ""),
+        (Tenancy({}, {}), "", ""),
+        (Tenancy({}, {}, unclear=frozenset({"solar"})), "wind-prod", "correct Tenant solar"),
+        (Tenancy({}, {}, unknown="grant it list"), "wind-prod", "grant it list"),
+        (Tenancy({}, {}, unknown="grant it list"), "wind-dev", ""),
+    ],
+)
+def test_a_tenants_template_writes_only_in_its_tenant_and_beside_its_instance(world: Tenancy, namespace: str, says: str) -> None:
+    try:
+        check_confined(Ref("", "v1", "Thing", namespace, "a"), TEMPLATE, "wind-dev", world, "gotemplate")
+        message = ""
+    except Blocked as problem:
+        message = str(problem)
+    assert says in message
+    assert bool(message) == bool(says)
