@@ -107,6 +107,7 @@ class Reason(StrEnum):
 
     # Template instances. The names follow the documentation of Stakater's Template Operator.
     TEMPLATE_NOT_FOUND = "TemplateNotFound"
+    EDIT_WAITING = "EditWaiting"  # Copyhold's own: the edit would replace a generated value in a Secret
     PARAMETERS_UNRESOLVED = "ErrorReplaceParameters"
     GOTEMPLATE_FAILED = "ErrorRenderingGoTemplate"
     GOTEMPLATE_UNREADABLE = "ErrorParsingGoTemplate"
@@ -152,7 +153,6 @@ class Reason(StrEnum):
     DELETING = "Deleting"
     OTHER_WRITERS = "OtherWriters"  # a target that was taken over has content of another client, or a Helm release
     CLOSED_SINCE_UPGRADE = "ClosedSinceUpgrade"  # an earlier release excluded these namespaces, so only an edit includes them
-    REGENERATED_ON_EDIT = "RegeneratedOnEdit"  # an edit would replace the generated values in a Secret of a Template instance
     GENERATED_VALUES_UNVERIFIED = "GeneratedValuesUnverified"  # a field may not match the template or the kept values
     NAMESPACES_LEFT_OUT = "NamespacesLeftOut"  # the scope selects reserved namespaces, which the parent does not serve
     ACCOUNT_EXPOSED = "AccountExposed"  # a cluster-scoped parent or template has a ServiceAccount that a team can use

@@ -78,6 +78,7 @@ STAGE_OF: Mapping[Reason, Stage] = {
     Reason.REPOSITORY_UNREACHABLE: Stage.RENDERED,
     Reason.HELM_FAILED: Stage.RENDERED,
     Reason.INVALID_DELETION_POLICY: Stage.APPLIED,
+    Reason.EDIT_WAITING: Stage.APPLIED,
 }
 """The stage for each reason of a problem that occurs during rendering."""
 

@@ -247,6 +247,8 @@ def _record_instance(result: Rendering, unit: Unit, instance: RenderedInstance, 
     result.instances[unit.key] = instance
     if instance.generated is not None:
         result.observed.update(instance.generated.observed)
+    if waiting := instance.waiting:
+        result.problems.append(UnitProblem(unit.key, waiting, group.path, group=group))
     for problem in instance.problems:
         result.fail(unit.key, problem, group.path, group=group)
 

@@ -10,6 +10,7 @@ from apis.reasons import Reason
 from apis.values import value_class
 from manager.render.documents import Document
 from policy.ssa.ownership import Live
+from policy.withheld import withhold
 
 
 @value_class
@@ -41,6 +42,7 @@ class GeneratedValues:
     observed: Mapping[Key, Live | None] = field(default_factory=dict)
     warnings: Sequence[tuple[Reason, str]] = ()  # a condition, and the field or the cause that it names
     retry_after: float | None = None  # seconds until an unreachable repository is tried again
+    waiting: Problem | None = None  # an edit waits for the user, so the documents are those from before it
 
 
 @value_class
@@ -57,3 +59,9 @@ class RenderedInstance:
     hooks: Sequence[Ref] = ()  # the Helm hooks of the chart, which are not applied
     withheld: frozenset[str] = field(default=frozenset(), repr=False)  # values from Secrets, which no message may quote
     generated: GeneratedValues | None = None  # None: no rendering is stored
+
+    @property
+    def waiting(self) -> Problem | None:
+        """The problem of an edit that waits. The documents are complete, so they are applied, and the rest is pruned."""
+        problem = self.generated.waiting if self.generated else None
+        return problem and problem.reworded(withhold(problem.message, self.withheld))

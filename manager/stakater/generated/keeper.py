@@ -39,7 +39,6 @@ from policy.stakater.generated.changes import (
     BasisChange,
     KeptFields,
     after_context_change,
-    after_edit,
     after_rotation,
     can_notice,
     change_of,
@@ -50,6 +49,7 @@ from policy.stakater.generated.existing import LiveValues, restore_of
 from policy.stakater.generated.fields import RenderedObject, manifests_of
 from policy.stakater.generated.status import field_warnings
 from policy.stakater.generated.stored import Basis, StoredRendering
+from policy.stakater.generated.waiting import WaitingEdit, edit_or_wait, while_waiting
 from policy.tenancy import Unit
 from policy.upgrade.instances import generations, offline_for
 from policy.upgrade.renderings import may_have_generated
@@ -91,34 +91,43 @@ class Keeper:
             records = [self.records[key] for key in self.records.of((unit.key, SHARED))]
             own = OwnObjects(self.inputs, unit.namespace, records, stored.objects if stored else ())
             if isinstance(source, GoSource):
-                rendering = await self._update(source, stored, own)
+                updated = await self._update(source, stored, own)
             else:
-                rendering = await self._update_chart(source, stored, own)
-            rendering, live = await self._take_live_values(rendering, own)
+                updated = await self._update_chart(source, stored, own)
+            rendering, live = await self._take_live_values(updated.stored if isinstance(updated, WaitingEdit) else updated, own)
             if rendering != stored:
                 await self.store.save(slot, rendering, secret)
 
         earlier = self.results.get(unit.key, GeneratedValues())
         observed = {key: observe(manifest) if manifest else None for key, manifest in live.items()}
-        warnings = [] if self.frozen else field_warnings(rendering.objects, self.kept)
+        warnings = [] if self.frozen else field_warnings(rendering.objects)
         retry_after = earlier.retry_after
         if isinstance(source, ChartSource) and source.outage and not self.frozen:
             warnings.append((Reason.REPOSITORY_UNREACHABLE, source.outage))
             retry_after = RETRY
-        self.results[unit.key] = GeneratedValues({**earlier.observed, **observed}, (*earlier.warnings, *warnings), retry_after)
-        return list(map(_document, rendering.objects)), rendering.hooks
+        objects, waiting = rendering.objects, earlier.waiting
+        if isinstance(updated, WaitingEdit):
+            objects, waiting = while_waiting(objects, updated, own.records, own.namespace), updated.problem
+        observed = {**earlier.observed, **observed}
+        self.results[unit.key] = GeneratedValues(observed, (*earlier.warnings, *warnings), retry_after, waiting)
+        return list(map(_document, objects)), rendering.hooks
 
-    async def _update_chart(self, source: ChartSource, stored: StoredRendering | None, own: OwnObjects) -> StoredRendering:
+    async def _update_chart(
+        self, source: ChartSource, stored: StoredRendering | None, own: OwnObjects
+    ) -> StoredRendering | WaitingEdit:
         """Without an archive, as after a restart during an outage, the stored rendering is used while its inputs are the same."""
         if source.archive:
-            return replace(await self._update(source, stored, own), chart=source.chart, archive=source.archive)
+            updated = await self._update(source, stored, own)
+            return updated if isinstance(updated, WaitingEdit) else replace(updated, chart=source.chart, archive=source.archive)
         if stored is not None and stored.chart == source.chart:
             basis = await self._basis(replace(source, archive=stored.archive), stored.basis)
             if change_of(stored.basis, basis) in (BasisChange.NONE, BasisChange.CAPABILITIES):
                 return stored
         raise RepositoryUnreachable(source.outage)
 
-    async def _update(self, source: GoSource | ChartSource, stored: StoredRendering | None, own: OwnObjects) -> StoredRendering:
+    async def _update(
+        self, source: GoSource | ChartSource, stored: StoredRendering | None, own: OwnObjects
+    ) -> StoredRendering | WaitingEdit:
         """The rendering for the current inputs."""
         basis = await self._basis(source, stored.basis if stored else None)
         if stored is None:
@@ -141,7 +150,7 @@ class Keeper:
             case BasisChange.EDIT:
                 new = await self._render(source, basis, own)
                 live = await own.among(new.objects + stored.objects)
-                return await self._lane.run(after_edit, stored, new, live, self.kept, own.namespace)
+                return await self._lane.run(edit_or_wait, stored, new, live, self.kept, own.namespace)
             case _:
                 return await self._lane.run(after_context_change, stored, await self._render(source, basis, own), own.namespace)
 

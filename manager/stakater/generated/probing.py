@@ -13,7 +13,6 @@ from manager.stakater.generated.threads import Lane
 from policy.kube.capabilities import Capabilities
 from policy.rbac.permissions import BINDINGS
 from policy.ssa.masking import is_secret
-from policy.stakater.generated.changes import KeptFields
 from policy.stakater.generated.fields import (
     Objects,
     RenderedObject,
@@ -25,7 +24,7 @@ from policy.stakater.generated.fields import (
     with_fields_of,
 )
 from policy.stakater.generated.preserved import altered_secrets, rendered_once, with_fixed_keys, with_preserved_keys
-from policy.stakater.generated.status import regenerated_fields
+from policy.stakater.generated.status import has_volatile_secret
 
 SETTLING_RUNS = 2
 """A chart may generate one password twice, until `lookup` finds the first. Only a second run shows that both then stay."""
@@ -98,7 +97,7 @@ class ChartProbe:
             except Invalid:  # the chart needs fields that only the API server sets, so its values count as volatile
                 break
             objects = await self.lane.run(settled, objects, again, namespace)
-            if not lookup.found or not regenerated_fields(objects, KeptFields()):
+            if not lookup.found or not has_volatile_secret(objects):
                 break
         return objects
 

@@ -146,7 +146,10 @@ class _Reconcile:
         risks_data = any(has_data(removal.item.record) for removal in leaving.removals)
         ctx = self.ctx if risks_data else self.ctx.without_delay()  # the Template of its next parent may follow
         self.result.merge(await prune(ctx, self.state, leaving, self._save_inventory, NO_APPLIES))
-        await self._succeed(made, made.template)
+        if waiting := made.waiting:
+            await self._write(self._summary(failure=failure_of(waiting)), made)
+        else:
+            await self._succeed(made, made.template)
 
     async def _release_terminating(self, plan: Plan) -> Plan:
         """Remove Copyhold's finalizer from targets that another client has deleted, so that they can be created again."""

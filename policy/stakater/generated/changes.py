@@ -3,7 +3,7 @@
 | Change | The generated fields get |
 | --- | --- |
 | none, or only of the context | the stored values |
-| an edit | what `lookup` keeps, the fields that the user asked to keep, and otherwise new values |
+| an edit | what `lookup` keeps, the fields that the user asked to keep, and otherwise new values; see `waiting.py` for Secrets |
 | a reverted edit | the values from before the edit |
 | a rotation | new values, except in `sync.ignoreFields` |
 """
@@ -105,8 +105,8 @@ def after_edit(stored: StoredRendering, new: StoredRendering, own: Objects, kept
         objects = _reverted(objects, stored.previous_objects, own, namespace)
 
     live = only(objects, values_from(objects, own, namespace), lambda field: field.volatile)
-    unwarned = stored.basis.frozen or _returns_to_live_values(stored.basis, new.basis)
-    if kept.everything or unwarned:
+    takes_live = stored.basis.frozen or _returns_to_live_values(stored.basis, new.basis)
+    if kept.everything or takes_live:
         objects = keep_all_values(objects, live)
     else:
         objects = keep_values(objects, only(objects, live, kept.contains))

@@ -1,14 +1,14 @@
 """The status fields and the warnings of an instance that concern its stored renderings."""
 
-from collections.abc import Callable, Collection
+from collections.abc import Collection
 
 from apis.kind import Parent
-from apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Manifest, Ref
+from apis.meta import ROTATE_GENERATED, Manifest, Ref
 from apis.reasons import Reason
 from policy.ssa.masking import is_secret
 from policy.ssa.paths import FieldPath
-from policy.stakater.generated.changes import KeptFields
-from policy.stakater.generated.fields import GeneratedField, Objects
+from policy.stakater.generated.fields import Objects, RenderedObject
+from policy.stakater.generated.values import Path
 from policy.upgrade.renderings import STORED
 
 MAX_NAMED = 5
@@ -20,10 +20,6 @@ _MAX_LENGTHS = {Reason.REPOSITORY_UNREACHABLE: 600}
 """The warnings that name a cause instead of a field."""
 
 _MESSAGES = {
-    Reason.REGENERATED_ON_EDIT: (
-        "a change of the template, the chart or a parameter generates {} again, because no `lookup` keeps the value:"
-        f' to keep it, set the annotation {KEEP_GENERATED}: "true" on this instance'
-    ),
     Reason.GENERATED_VALUES_UNVERIFIED: (
         "Copyhold has kept earlier generated values, so {} may not match them or the current template: check the value."
         f" If it is wrong, give the annotation {ROTATE_GENERATED} on this instance a new value, which replaces all passwords"
@@ -41,27 +37,22 @@ def stored_field(parent: Parent, stored: list[bool]) -> Manifest:
     return {STORED: bool(before) or any(stored)} if stored or before is not None else {}
 
 
-def regenerated_fields(objects: Objects, kept: KeptFields) -> list[str]:
-    """The keys of Secrets that the next edit would generate again."""
-    secrets = tuple(item for item in objects if is_secret(item.manifest))
-    return _content_fields(secrets, lambda field: field.volatile and not kept.contains(field))
+def has_volatile_secret(objects: Objects) -> bool:
+    """Whether `lookup` does not keep a generated value in the content of a Secret."""
+    secrets = (item for item in objects if is_secret(item.manifest))
+    return any(field_names(item, [field.path for field in item.fields if field.volatile]) for item in secrets)
 
 
-def field_warnings(objects: Objects, kept: KeptFields) -> list[tuple[Reason, str]]:
-    """Each warning condition that applies, once for each field that it names."""
-    regenerated = [(Reason.REGENERATED_ON_EDIT, name) for name in regenerated_fields(objects, kept)]
-    doubtful = _content_fields(objects, lambda field: field.doubtful)
-    return regenerated + [(Reason.GENERATED_VALUES_UNVERIFIED, name) for name in doubtful]
+def field_warnings(objects: Objects) -> list[tuple[Reason, str]]:
+    """The warning for each field that may not match the template."""
+    names = (name for item in objects for name in field_names(item, [field.path for field in item.fields if field.doubtful]))
+    return [(Reason.GENERATED_VALUES_UNVERIFIED, name) for name in names]
 
 
-def _content_fields(objects: Objects, chosen: Callable[[GeneratedField], bool]) -> list[str]:
-    """The names of the chosen fields. Annotations are left out, because their checksums only have to be stable."""
-    names = []
-    for item in objects:
-        ref = Ref.of(item.manifest)
-        paths = (field.path for field in item.fields if chosen(field) and "annotations" not in field.path[:-1])
-        names += [f"{FieldPath(path)} of {ref.kind} {ref.name}" for path in paths]
-    return names
+def field_names(item: RenderedObject, paths: Collection[Path]) -> list[str]:
+    """The names of these fields for a message. Annotations are left out, because their checksums only have to be stable."""
+    ref = Ref.of(item.manifest)
+    return [f"{FieldPath(path)} of {ref.kind} {ref.name}" for path in paths if "annotations" not in path[:-1]]
 
 
 def warning_messages(warnings: Collection[tuple[Reason, str]]) -> dict[Reason, str]:

@@ -56,7 +56,7 @@ FOLLOWED = {
     "permits/test_remedies.py::test_a_permit_continues_when_its_template_hides_the_secret": "SecretInPlainTarget",
     "permits/test_remedies.py::test_a_permit_that_fails_verification_is_replaced": "TrailBroken",
     "permits/test_remedies.py::test_advice_works_if_the_template_was_deleted_before_the_review": "TemplateResolutionFailed",
-    "stakater/generated/test_gotemplates.py::test_the_advice_keeps_the_values_through_an_edit": "RegeneratedOnEdit",
+    "stakater/generated/test_gotemplates.py::test_the_advice_keeps_the_values_through_an_edit": "EditWaiting",
     "stakater/generated/test_gotemplates.py::"
     "test_a_field_that_may_not_match_is_reported_until_a_rotation": "GeneratedValuesUnverified",
     "stakater/test_processes.py::test_api_group_does_not_start_while_template_operator_runs": "OriginalAlive",

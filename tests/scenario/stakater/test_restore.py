@@ -81,7 +81,8 @@ def test_a_restore_in_veleros_order_keeps_the_password(stage: TemplateStage, kin
             stage.edit(backup.template, sync={"mode": "revert"})
         else:
             stage.edit(backup.instance, sync=True)
-        stage.becomes(backup.instance, lambda live: "RegeneratedOnEdit" in conditions(live))
+        stage.ready(backup.instance)
+        backup.manager.idle()
         backup.check()
 
 

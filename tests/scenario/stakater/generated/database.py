@@ -95,7 +95,13 @@ class Database:
         """Set or remove an annotation of the instance."""
         self.stage.api.merge_patch(self.instance, {"metadata": {"annotations": {key: value}}}).expect(200)
 
-    def warning(self, type_: str = "RegeneratedOnEdit") -> str:
+    def waits(self) -> str:
+        """Wait until the instance reports that its edit waits, and return the message."""
+        eventually(lambda: "the last edit waits" in self.warning("Ready"), timeout=60)
+        self.stage.managers[-1].idle()
+        return self.warning("Ready")
+
+    def warning(self, type_: str = "GeneratedValuesUnverified") -> str:
         """The message of a warning condition, or ""."""
         return conditions_of(self.stage.read(self.instance)).get(type_, {}).get("message", "")
 

@@ -46,7 +46,6 @@ def test_the_key_keeps_its_value_and_later_drift_is_repaired(stage: TemplateStag
 def test_a_key_that_repeats_a_kept_password_replaces_neither_value(stage: TemplateStage, kind: str, value: str) -> None:
     database = shared(stage, kind)
     database.annotate(KEEP_GENERATED, "true")
-    eventually(lambda: not database.warning())
     before = database.values()
     database.edit_template(gotemplate=with_token(value))
     assert "remove the key from the Secret" in stage.ready(database.instance, "False")["message"]

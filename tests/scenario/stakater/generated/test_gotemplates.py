@@ -1,12 +1,13 @@
 """The generated values of a Go template stay until an edit or a rotation."""
 
+import json
 from hashlib import sha256
 from typing import Any
 
 import pytest
 
 from apis.instance_keys import INSTANCE_REF
-from apis.meta import KEEP_GENERATED, ROTATE_GENERATED
+from apis.meta import KEEP_GENERATED, RBAC, ROTATE_GENERATED, Manifest
 from apis.problems import Forbidden
 from manager.kube.client import ApiCluster
 from manager.stakater.generated.store import sweep_renderings
@@ -47,35 +48,85 @@ def test_a_restart_and_repairs_keep_the_values(stage: TemplateStage, kind: str) 
     assert database.content() == before
 
 
-@pytest.mark.soak
+NEW_PORT = [{"name": "PORT", "value": "6432"}]
+
+
+@pytest.mark.e2e(but="v1")
+@pytest.mark.essential(only="v1")
 @KINDS
 def test_the_advice_keeps_the_values_through_an_edit(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
     before = database.content()
-    assert "Secret db" in database.warning()
-    assert f'{KEEP_GENERATED}: "true"' in database.warning()
+    stage.edit(database.instance, parameters=NEW_PORT)
+    assert "data.password of Secret db" in database.waits()
+    assert f'{KEEP_GENERATED}: "true"' in database.waits()
+    assert database.content() == before
     database.annotate(KEEP_GENERATED, "true")
-    eventually(lambda: not database.warning())
-    database.set_port("6432")
-    assert database.content() == before | {"port": "6432", "uri": before["uri"].replace("db:5432", "db:6432")}
+    database.shows(**before | {"port": "6432", "uri": before["uri"].replace("db:5432", "db:6432")})
 
 
 @pytest.mark.soak
 @KINDS
-def test_an_edit_generates_new_values_and_reverting_it_brings_the_old_ones_back(stage: TemplateStage, kind: str) -> None:
+def test_a_waiting_edit_can_be_reverted_or_applied_with_new_values(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
     before = database.content()
-    database.set_port("6432")
-    assert database.content()["password"] != before["password"]
-    assert is_consistent(database.content())
+    stage.edit(database.instance, parameters=NEW_PORT)
+    database.waits()
+    stage.api.delete(database.secret).expect(200, 202)
+    eventually(lambda: database.content() == before)
     database.set_port("5432")
     assert database.content() == before
+
+    stage.edit(database.instance, parameters=NEW_PORT)
+    assert ROTATE_GENERATED in database.waits()
+    database.annotate(ROTATE_GENERATED, "1")
+    database.shows(port="6432")
+    assert database.content()["password"] != before["password"]
+    assert is_consistent(database.content())
+
+
+def with_binding(name: str, *users: str) -> str:
+    return f"\n---\n{json.dumps(binding(name, *users))}"
+
+
+def binding(name: str, *users: str) -> Manifest:
+    role = {"apiGroup": RBAC, "kind": "ClusterRole", "name": "view"}
+    subjects = [{"apiGroup": RBAC, "kind": "User", "name": user} for user in users]
+    return ref(f"{RBAC}/v1", "RoleBinding", name) | {"roleRef": role, "subjects": subjects}
+
+
+@pytest.mark.e2e
+@KINDS
+def test_withdrawn_access_ends_while_the_edit_waits(stage: TemplateStage, kind: str) -> None:
+    database = installed(stage, kind, GOTEMPLATE + with_binding("team", "alice", "bob") + with_binding("guests", "eve"))
+    before = database.content()
+    database.edit_template(gotemplate=GOTEMPLATE + with_binding("team", "alice", "carol"))
+    database.waits()
+
+    def users(name: str) -> list[str]:
+        return [each["name"] for each in stage.read(ref(f"{RBAC}/v1", "RoleBinding", name, database.space)).get("subjects") or ()]
+
+    assert (users("team"), users("guests"), database.content()) == (["alice"], [], before)
+    database.annotate(KEEP_GENERATED, "true")
+    eventually(lambda: users("team") == ["alice", "carol"])
+    stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "guests", database.space))
+
+
+@pytest.mark.e2e
+def test_a_binding_of_another_source_is_pruned_while_the_edit_waits(stage: TemplateStage) -> None:
+    database = installed(stage, "v1")
+    database.edit_template(manifests=[binding("guests", "eve")])
+    guests = stage.there(ref(f"{RBAC}/v1", "RoleBinding", "guests", database.space))
+    database.edit_template(gotemplate=f"{GOTEMPLATE}# edited", manifests=None)
+    database.waits()
+    stage.gone(guests)
 
 
 @pytest.mark.soak
 def test_refused_edits_lose_no_value(stage: TemplateStage) -> None:
     database = installed(stage, "v2")
     before = database.content()
+    database.annotate(KEEP_GENERATED, "true")
     for name in ("Not_Valid", "Still_Not_Valid"):
         database.edit_template(gotemplate=GOTEMPLATE.replace("name: settings", f"name: {name}"))
         eventually(lambda name=name: name in stage.condition(database.instance)["message"])
@@ -113,7 +164,6 @@ def test_removing_the_annotation_cancels_a_refused_rotation(stage: TemplateStage
 def test_a_field_that_may_not_match_is_reported_until_a_rotation(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
     database.annotate(KEEP_GENERATED, "true")
-    eventually(lambda: not database.warning())
     database.edit_template(gotemplate=GOTEMPLATE.replace("  uri:", '  upper: "{{ upper $password }}"\n  uri:'))
     warning = eventually(lambda: database.warning("GeneratedValuesUnverified"))
     assert "so data.upper of Secret db may not match" in warning
@@ -160,7 +210,6 @@ def test_a_refused_copy_names_each_secret_that_needs_another_name(stage: Templat
 def test_the_servers_error_does_not_quote_a_password(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
     database.annotate(KEEP_GENERATED, "true")
-    eventually(lambda: not database.warning())
     database.edit_template(gotemplate=GOTEMPLATE.replace("name: settings", 'name: settings, labels: {a: "!{{ $password }}"}'))
     assert database.values()["password"] not in stage.ready(database.instance, "False")["message"]
 
@@ -177,10 +226,9 @@ def test_labels_and_the_time_reach_the_objects_and_are_no_edit(stage: TemplateSt
 
 
 @pytest.mark.soak
-def test_ignored_fields_are_kept_without_a_warning(stage: TemplateStage) -> None:
+def test_ignored_fields_are_kept_without_a_wait(stage: TemplateStage) -> None:
     database = installed(stage, "v2", ignoreFields=["data.password", "data.key", "data.uri"])
     before = database.values()
-    assert not database.warning()
     database.set_port("6432")
     stage.api.delete(database.secret).expect(200, 202)
     database.shows(password=before["password"], uri=before["uri"].replace("db:5432", "db:6432"))
@@ -201,10 +249,8 @@ def test_an_instance_keeps_its_live_values_when_it_is_no_longer_frozen(stage: Te
     database = installed(stage, "v1", mode="off")
     stage.api.merge_patch(database.secret, {"stringData": {"password": "changed-while-frozen"}}).expect(200)
     before = database.values()
-    assert not database.warning()
     stage.edit(database.instance, sync=True, parameters=[{"name": "PORT", "value": port}])
     database.shows(key=before["key"], uri=f"postgres://app:changed-while-frozen@db:{port}")
-    assert database.warning()
 
 
 @pytest.mark.soak

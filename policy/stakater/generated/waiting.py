@@ -1,0 +1,81 @@
+"""An edit that would replace a generated value in a Secret waits for the user. It still ends the access that it withdraws."""
+
+from collections.abc import Collection
+from dataclasses import field, replace
+
+from apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, Ref, text_at
+from apis.problems import Invalid
+from apis.reasons import Reason
+from apis.values import value_class
+from policy.kube.contents import is_binding
+from policy.plan.messages.failures import some
+from policy.plan.subjects import Person, people_in, remaining_subjects
+from policy.ssa.masking import is_secret
+from policy.stakater.generated.changes import KeptFields, after_edit
+from policy.stakater.generated.fields import Objects, RenderedObject, changed_paths, key_of
+from policy.stakater.generated.status import MAX_NAME_LENGTH, MAX_NAMED, field_names
+from policy.stakater.generated.stored import StoredRendering
+
+
+@value_class
+class WaitingEdit:
+    """The fields that an edit would replace, and its objects as they are if all values are kept."""
+
+    fields: tuple[str, ...]
+    objects: Objects = field(repr=False)
+    stored: StoredRendering  # the rendering from before the edit
+
+    @property
+    def problem(self) -> Invalid:
+        """What the instance reports."""
+        fields = some([name[:MAX_NAME_LENGTH] for name in self.fields], MAX_NAMED)
+        keep = f'to keep the values, set the annotation {KEEP_GENERATED}: "true" on this instance'
+        rotate = f"to replace all generated values, give its annotation {ROTATE_GENERATED} a new value"
+        return Invalid(Reason.EDIT_WAITING, f"the last edit waits, because it would generate {fields} again: {keep}; {rotate}")
+
+
+def edit_or_wait(
+    stored: StoredRendering, new: StoredRendering, own: Objects, kept: KeptFields, namespace: str
+) -> StoredRendering | WaitingEdit:
+    """Like `after_edit`, unless keeping all values would give a Secret other content."""
+    edited = after_edit(stored, new, own, kept, namespace)
+    if kept.everything:
+        return edited
+    keeping = after_edit(stored, new, own, replace(kept, everything=True), namespace).objects
+    fields = []
+    for item, other in zip(edited.objects, keeping, strict=True):
+        if is_secret(item.manifest):
+            fields += field_names(other, changed_paths(item, item.values_in(other.manifest)))
+    return WaitingEdit(tuple(sorted(set(fields))), keeping, stored) if fields else edited
+
+
+def while_waiting(stored: Objects, edit: WaitingEdit, targets: Collection[Key], namespace: str) -> Objects:
+    """The objects from before the edit, without the people whose access it withdraws.
+
+    A very large rendering stores only its generated objects. The other `targets` get the edit, or they would be pruned.
+    """
+    granted: dict[tuple[str, ...], set[Person]] = {}
+    for item in filter(_is_binding, edit.objects):
+        granted.setdefault(_grant(item.manifest, namespace), set()).update(people_in(item.manifest))
+
+    def narrowed(item: RenderedObject) -> RenderedObject:
+        withdrawn = people_in(item.manifest) - granted.get(_grant(item.manifest, namespace), set())
+        return (
+            replace(item, manifest=item.manifest | {"subjects": remaining_subjects(item.manifest, withdrawn)})
+            if withdrawn
+            else item
+        )
+
+    unstored = set(targets) - {key_of(item.manifest, namespace) for item in stored}
+    earlier = (narrowed(item) if _is_binding(item) else item for item in stored)
+    return (*earlier, *(item for item in edit.objects if key_of(item.manifest, namespace) in unstored))
+
+
+def _is_binding(item: RenderedObject) -> bool:
+    return is_binding(Ref.of(item.manifest).key)
+
+
+def _grant(binding: Manifest, namespace: str) -> tuple[str, ...]:
+    """The place and the role of a binding. A renamed binding withdraws nothing."""
+    key = key_of(binding, namespace)
+    return key.kind, key.namespace, text_at(binding, "roleRef", "kind"), text_at(binding, "roleRef", "name")
