@@ -286,8 +286,10 @@ class Call:
 
         async def finalize(_ctx: ReconcileContext, _state: ParentState, save: Save) -> Result:
             state.put_all(never_orphaned(state.records))
-            if orphaned := await cascade.orphaned(cluster, state.parent, state.records, seen=self.given.orphaning):
-                state.put_all(orphaned)
+            orphans = await cascade.orphaned(cluster, state.parent, state.records, seen=self.given.orphaning)
+            if orphans.records:
+                state.put_all(orphans.records)
+                done.warnings += orphans.warnings
                 await save()  # before the first write, because a later call may find no evidence
             return await prune_all(ctx, state, save)
 

@@ -32,7 +32,7 @@ async def plan_owner(
     try:
         plan_ctx, state = await load(cluster, schemas, parent, groups)
         ended = await note_ends(plan_ctx, state, groups, now)
-        state.put_all(await cascade.orphaned(cluster, parent, state.records, seen=orphaning))
+        state.put_all((await cascade.orphaned(cluster, parent, state.records, seen=orphaning)).records)
         ended = await without_kept_data(plan_ctx, state, ended, now)
     except (Blocked, Invalid) as problem:
         return [], [(parent.ref, problem)]

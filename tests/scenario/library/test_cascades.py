@@ -108,3 +108,35 @@ def test_a_lost_owner_reference_shows_an_orphaning_deletion_that_no_caller_has_s
         shop.delete(owner)
     assert shop.reconcile(shop.stage.read(owner)).finalized
     assert [shop.find(name) is not None for name in "abc"] == [orphaning] * 3
+
+
+CLAIM = ref("v1", "PersistentVolumeClaim", "data") | {
+    "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+}
+
+
+@pytest.mark.essential(only="orphan-unknown")
+@pytest.mark.parametrize("evidence", ["unknown", "history", "reference"])
+@pytest.mark.parametrize("cascade", ["orphan", "background"])
+def test_data_is_deleted_only_if_the_deletion_is_known_not_to_orphan(shop: Shop, cascade: str, evidence: str) -> None:
+    """Without `list` on the owners, the call has no history, as after an outage of more than five minutes."""
+    if evidence != "history":
+        claims = {"apiGroups": [""], "resources": ["persistentvolumeclaims"], "verbs": ["get", "create", "patch", "delete"]}
+        shop.log_in(*TARGET_RULES, claims)
+    owner = shop.owner()
+    settings = adopted(config_map("a"), owner) if evidence == "reference" else config_map("a")
+    shop.reconcile(owner, Group("all", [CLAIM, settings], OPEN))
+    claim = shop.stage.there(ref("v1", "PersistentVolumeClaim", "data", shop.home))
+    if cascade == "orphan":
+        orphan(shop, owner)
+    else:
+        shop.delete(owner)
+
+    stays = cascade == "orphan" or evidence == "unknown"
+    planned = {each.name: each.action for each in shop.plan(shop.stage.read(owner))}
+    result = shop.reconcile(shop.stage.read(owner))
+    live = shop.api.get(claim)
+    assert (live.status == 200 and "deletionTimestamp" not in live.body["metadata"]) is stays
+    assert planned["data"] == ("Orphan" if stays else "Remove")
+    assert (shop.find("a") is not None) is (cascade == "orphan" and evidence != "unknown")
+    assert any("targets with data stay: PersistentVolumeClaim" in each for each in result.warnings) is (evidence == "unknown")
