@@ -21,9 +21,13 @@ class Preset(Model):
     """Whether the sessions of one IAM role are different users, although they have one UID."""
     trusted_roles: tuple[str, ...] = ()
     """Patterns for the names of the IAM roles in which a caller cannot choose the session name."""
+    detected: bool = False
+    """Whether `--platform` is not set, so that the cluster's API decides the reserved namespaces."""
 
 
 NO_PRESET = Preset()
+UNSET = Preset(detected=True)
+"""The default, until the cluster's API is asked."""
 
 PRESETS: Mapping[str, Preset] = {
     "eks": Preset(
@@ -55,6 +59,11 @@ PRESETS: Mapping[str, Preset] = {
     "openshift": Preset(reserved_namespaces=("openshift", "openshift-*"), controller_namespaces=("openshift-infra",)),
     "none": NO_PRESET,
 }
+
+
+def detected_preset(platform: str | None) -> Preset:
+    """The settings for a recognised platform. The other settings of its preset widen access, so a user must choose them."""
+    return Preset(reserved_namespaces=PRESETS[platform or "none"].reserved_namespaces, detected=True)
 
 
 def matches_any(name: str, patterns: Iterable[str]) -> bool:

@@ -10,7 +10,7 @@ from apis.values import value_class
 from policy.account import Accounts, by_family
 from policy.chart_addresses import Network
 from policy.defaults import ACCOUNT_GRACE, MAX_TENANT_TARGETS, PERMIT_KEEP_FOR, TEMPLATE_STEPS, WIDTH, WORKERS
-from policy.platforms import NO_PRESET, Preset
+from policy.platforms import UNSET, Preset
 from policy.tenancy import TenantSource
 
 
@@ -31,7 +31,7 @@ class ControllerSettings:
     tenants: TenantSource = TenantSource.COPYHOLD
     max_tenant_targets: int = MAX_TENANT_TARGETS
     memory_limit: int | None = None  # the container's, in bytes
-    platform: Preset = NO_PRESET
+    platform: Preset = UNSET
     permit_keep_for: str = PERMIT_KEEP_FOR  # for a permit template without `keepFor`
     helm: tuple[str, ...] = ()
     chart_addresses: tuple[Network, ...] = ()

@@ -14,6 +14,7 @@ from manager.controller.cache import Cache
 from manager.controller.controller import Controller
 from manager.election.elector import Elector, NoElection
 from manager.kube.client import ApiCluster
+from manager.kube.platform import with_platform
 from manager.reconcile.actions.outcome import Outcome
 from manager.reconcile.context import Observer
 from manager.reconcile.state import ParentState
@@ -77,11 +78,11 @@ async def in_process(wiring: Wiring, begun: Callable[[Cache], None] = lambda _ca
 
     `begun` receives the cache before it is filled, because an elector may need it.
     """
-    settings = wiring.settings
     async with AsyncExitStack() as stack:
         client = Client(wiring.endpoint)
         stack.push_async_callback(client.close, 1.0)
         cluster = ApiCluster(client)
+        settings = await with_platform(cluster, wiring.settings)
         renderer = Renderer(limits=WorkerLimits.of(settings))
         stack.push_async_callback(renderer.close)
         permits = None

@@ -30,7 +30,6 @@ from manager.app.contact import Contact
 from manager.app.instrumentation import build_observer, request_observer
 from manager.app.leases import Leases
 from manager.app.optional_groups import optional_groups
-from manager.app.platform_hint import log_platform
 from manager.app.probes import Probes, serve_probes
 from manager.app.publisher import Publisher, settings_of
 from manager.app.restores import GuardedClient, RestoreGuard
@@ -47,6 +46,7 @@ from manager.kube.client import ApiCluster
 from manager.kube.clock import ServerTime
 from manager.kube.config import load
 from manager.kube.interfaces import Cluster
+from manager.kube.platform import with_platform
 from manager.kube.version import check_version
 from manager.permits.controller import events
 from manager.permits.controller.context import PermitObserver, Permits
@@ -158,6 +158,10 @@ async def replica(
         await startup.step("checking the Kubernetes version", lambda: check_version(cluster))
         await startup.step("checking the CRDs", lambda: _check_kinds(cluster, settings.controller.families))
         await startup.step("checking the permissions", lambda: preflight.check(cluster))
+        detecting = partial(with_platform, cluster, settings.controller)
+        settings = replace(settings, controller=await startup.step("detecting the platform", detecting))
+        if settings.controller.platform.reserved_namespaces:
+            log.info("platform settings", **settings.controller.platform.model_dump(mode="json"))
         if not settings.take_over:
             await startup.step("looking for Template Operator", lambda: optional.check_unserved(cluster, clock))
         await startup.step("writing the admission policies", lambda: _sync_policies(cluster, settings, NoElection()))
@@ -227,8 +231,7 @@ async def replica(
         tasks = list(map(asyncio.create_task, work))
         # No health check covers these tasks: the controller works without them.
         publishing = asyncio.create_task(_publisher(cluster, settings, electing.holder).run(), name="settings")
-        recognising = asyncio.create_task(log_platform(cluster, settings.controller.platform), name="platform")
-        for task in (*tasks, publishing, recognising):
+        for task in (*tasks, publishing):
             stack.callback(task.cancel)
         probes.checks = {
             Check.RUNNING: informers.missing,

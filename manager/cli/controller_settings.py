@@ -7,14 +7,15 @@ from pydantic.alias_generators import to_camel
 
 from apis.problems import Forbidden, Gone, Invalid
 from manager.cli.common import say
-from manager.kube.interfaces import ClusterReader
+from manager.kube.interfaces import Cluster, ClusterReader
+from manager.kube.platform import with_platform
 from manager.kube.published_settings import NAME, controller_account, controller_namespace, read_binding, read_settings
 from manager.transport.agent import VERSION
 from policy.published_settings import PublishedSettings, combine
 from policy.settings import ControllerSettings
 
 
-async def controller_settings(cluster: ClusterReader, settings: ControllerSettings) -> ControllerSettings:
+async def controller_settings(cluster: Cluster, settings: ControllerSettings) -> ControllerSettings:
     """`settings` with the published value of each flag that is not explicit. Raises Unavailable."""
     namespace, controllers = await find_controllers(cluster)
     values: dict[str, Any] = {"namespace": namespace} if namespace else {}
@@ -27,7 +28,13 @@ async def controller_settings(cluster: ClusterReader, settings: ControllerSettin
             if name not in settings.explicit:
                 fault = f"ConfigMap {namespace}/{NAME}: the controllers differ in {to_camel(name)}"
                 say(f"copyhold: warning: {fault}, and the value for {kind.kind}s is used: for other parents, pass the flag")
-    return settings.with_flags(**{name: value for name, value in values.items() if name not in settings.explicit})
+    settings = settings.with_flags(**{name: value for name, value in values.items() if name not in settings.explicit})
+    if "platform" in values:
+        return settings
+    try:
+        return await with_platform(cluster, settings)
+    except Forbidden:  # the note about the unknown settings covers this one
+        return settings
 
 
 async def find_controllers(cluster: ClusterReader) -> tuple[str, Sequence[PublishedSettings]]:

@@ -46,7 +46,7 @@ if TYPE_CHECKING:
     from manager.client.inspect.plan import Planner
     from manager.dryrun.manifests import Found
     from manager.kube.client import ApiCluster
-    from manager.kube.interfaces import ClusterReader, Resource
+    from manager.kube.interfaces import Cluster, ClusterReader, Resource
     from manager.render.pool import Renderer
     from policy.settings import ControllerSettings
     from policy.tenancy import TenantSource
@@ -116,7 +116,7 @@ class PlanSources:
     deleted: tuple[str, ...] = ()
     controller: ControllerSettings = field(default_factory=_assumed_settings)
 
-    async def with_settings_of(self, cluster: ClusterReader) -> PlanSources:
+    async def with_settings_of(self, cluster: Cluster) -> PlanSources:
         """These options, with the controller's value of each setting that no flag has set. Raises Unavailable."""
         from manager.cli.controller_settings import controller_settings
 

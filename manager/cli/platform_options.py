@@ -35,7 +35,7 @@ platform_option = click.option(
     cls=ControllerOption,
     type=click.Choice(PLATFORMS),
     callback=_preset,
-    help="The preset for a managed cluster. Among other settings, it reserves the namespaces of that platform.",
+    help="The preset for a managed cluster. Default: only the reserved namespaces of the platform that the cluster's API shows.",
 )
 trusted_roles_option = click.option(
     "--trusted-role",

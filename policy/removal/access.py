@@ -85,6 +85,7 @@ class AccessRule:
     replacements: Replacements
     now: datetime
     has_left: Callable[[Record], bool]  # whether the namespace or Tenant of a target is no longer selected
+    why_reserved: Callable[[Record], str] = lambda _record: ""  # `Reservations.why_waiting`
 
     def concerns(self, decision: Decision) -> bool:
         """Whether a binding may still grant access that the parent has withdrawn."""
@@ -131,6 +132,9 @@ class AccessRule:
             cause = Reason.UNRESOLVED
         if cause in _WAITS and (cause != Reason.PRUNE_BLOCKED or self.has_left(record)):
             return Verdict(waiting=Revocation(withdrawn, cause, _WAITS[cause]))
+        if decision.item.desired is None and (why := self.why_reserved(record)):
+            remedy = "confirm the removal with the digest in the condition PruneBlocked"
+            return Verdict(waiting=Revocation(withdrawn, Reason.CONFIRMATION_PENDING, f"{why}: {remedy}"))
         if owned_by_client and not record.people:
             return Verdict(waiting=Revocation(withdrawn, Reason.FIELD_TAKEN, _TAKEN))
         if cause == Reason.HANDOVER_PENDING and self._is_new_transfer(record):

@@ -21,9 +21,10 @@ from policy.removal.orphans import await_user, wait_or_orphan
 
 def await_confirmation(removal: Decision, record: Record, evidence: Evidence) -> Decision:
     """A deletion waits for a user if a setting or the past of the object requires it. For containers, see `await_contents`."""
-    if removal.verb != Verb.REMOVE or is_container(record.key):
+    if removal.verb == Verb.ORPHAN or deletes_container(removal):
         return removal
-    why = _why_unconfirmed(removal.item, record, evidence)
+    is_deleted = removal.verb == Verb.REMOVE
+    why = _why_unconfirmed(removal.item, record, evidence) if is_deleted else evidence.reservations.why_waiting(record)
     return await_user(removal, evidence, Reason.CONFIRMATION_PENDING, why) if why else removal
 
 
@@ -56,16 +57,17 @@ def _why_unconfirmed(item: Item, record: Record, evidence: Evidence) -> str:
     if is_confirmed(record, Reason.PRUNE_BLOCKED):
         return ""
     return (
-        evidence.settings.why_needs_confirmation(record, evidence.now)
+        evidence.reservations.why_waiting(record)
+        or evidence.settings.why_needs_confirmation(record, evidence.now)
         or _why_inherited(item, evidence.parent, is_disposable=evidence.settings.is_disposable(record))
         or _why_reserved(record, evidence)
     )
 
 
 def _why_reserved(record: Record, evidence: Evidence) -> str:
-    """A new preset removes namespaces from a scope without any edit of the parent. That alone must not delete data."""
+    """A new `--platform` removes namespaces from a scope without any edit of the parent. That alone must not delete data."""
     world = evidence.tenancy
-    if not (world.reserved_patterns and has_data(record)):
+    if not (world.reserved_patterns and has_data(record)) or evidence.preset.detected:
         return ""
     for name in (record.key.namespace, record.unit):
         if name in world.namespaces and world.preset_reserves(name):

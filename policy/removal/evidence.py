@@ -12,9 +12,11 @@ from apis.record import PendingChange, Record
 from apis.values import value_class
 from policy.plan.decision import Decision, Owner
 from policy.plan.subjects import Person, Replacements
+from policy.platforms import NO_PRESET, Preset
 from policy.record_index import RecordIndex
 from policy.removal.confirm_settings import ConfirmSettings
 from policy.removal.containers import Content
+from policy.removal.reserved import Reservations
 from policy.tenancy import Tenancy
 
 
@@ -81,6 +83,7 @@ class Evidence:
     contents: Mapping[Key, Sequence[Content]]
     references: Mapping[Key, References]
     in_deletable_container: Mapping[Key, bool]
+    preset: Preset = NO_PRESET
 
     @property
     def parent(self) -> Parent:
@@ -91,6 +94,11 @@ class Evidence:
     def leaves_data(self) -> bool:
         """Whether the parent is deleted, and must not wait for a user."""
         return leaves_data(self.parent)
+
+    @cached_property
+    def reservations(self) -> Reservations:
+        """The rule for the namespaces of a detected platform."""
+        return Reservations(self.parent, self.tenancy, self.preset)
 
     @cached_property
     def unfinished(self) -> Mapping[str, Sequence[tuple[Record, PendingChange]]]:

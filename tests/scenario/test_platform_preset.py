@@ -4,16 +4,17 @@ import pytest
 from click.testing import CliRunner
 
 from manager.cli.commands import main
-from policy.platforms import PRESETS
+from policy.platforms import PRESETS, detected_preset
 from tests.scenario.removal.manifests import binding, claim, confirm, deleted, exists, reports
 from tests.support.api import ref
 from tests.support.stage import VERSION, config_map, group
 
 OPENSHIFT = PRESETS["openshift"]
+DETECTED = detected_preset("openshift")
 
 
 def everywhere(stage, *targets):
-    selected = group(*targets, namespaceSelector={"matchLabels": {"of": stage.mark}})
+    selected = group(*targets, namespaceSelector={"matchLabels": {"of": stage.mark}}, policy={"disposable": True})
     parent = stage.global_resource("all", selected, scope="AllNamespaces")
     stage.ready(parent)
     return parent
@@ -70,6 +71,54 @@ def test_a_new_preset_keeps_cluster_scoped_data_of_reserved_namespaces(stage, co
     deleted(stage, target)
 
 
+def served_before_detection(stage):
+    """A parent of an earlier release, with a binding, a ConfigMap and a merged label in a namespace of OpenShift."""
+    space = stage.namespace("openshift-config-x", of=stage.mark)
+    stage.create(config_map("theirs", namespace=space))
+    selector = {"matchLabels": {"of": stage.mark}}
+    merged = group(config_map("theirs", labels={"team": "a"}), namespaceSelector=selector, policy={"creation": "Merge"})
+    groups = [group(binding("ann"), config_map("a"), namespaceSelector=selector), merged]
+    with stage.stopped_manager():
+        parent = stage.global_resource("all", *groups, scope="AllNamespaces")
+        stage.ready(parent)
+    targets = [
+        stage.read(each) for each in (binding(namespace=space), *(config_map(name, namespace=space) for name in ("a", "theirs")))
+    ]
+    stage.manager(platform=DETECTED, patience=0)
+    reports(stage, parent, "PruneBlocked", f"platform reserves namespace {space}")
+    stage.managers[-1].idle()
+    assert [stage.read(each) for each in targets] == targets
+    return parent, space, groups, targets
+
+
+@pytest.mark.essential
+def test_every_removal_that_detection_causes_waits_for_a_confirmation(stage):
+    parent, _, _, (team, settings, theirs) = served_before_detection(stage)
+    reports(stage, parent, "RevocationPending", "ann")
+    confirm(stage, parent)
+    deleted(stage, team)
+    deleted(stage, settings)
+    stage.becomes(theirs, lambda live: "team" not in live["metadata"].get("labels", {}))
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("choice", ["include", "exclude", "remove the targets", "delete the parent"])
+def test_the_users_own_edit_needs_no_confirmation(stage, choice):
+    parent, space, groups, (team, *_) = served_before_detection(stage)
+    if choice == "delete the parent":
+        stage.delete(parent)
+    elif choice == "remove the targets":
+        stage.edit(parent, resources=[groups[0] | {"targets": [config_map("other")]}])
+    else:
+        stage.edit(parent, resources=[each | {"namespaceNames": {choice: [space]}} for each in groups])
+
+    if choice == "include":
+        assert stage.ready(parent)
+        assert stage.read(team)["metadata"]["uid"] == team["metadata"]["uid"]
+    else:
+        deleted(stage, team)
+
+
 FILES = """
 {apiVersion: v1, kind: Namespace, metadata: {name: gke-managed-cim}}
 ---
@@ -84,8 +133,7 @@ spec:
 
 
 @pytest.mark.parametrize("flags", [[], ["--platform", "gke"]])
-def test_plan_warns_only_without_the_preset(flags):
+def test_a_plan_without_a_cluster_needs_the_flag(flags):
     result = CliRunner().invoke(main, ["plan", "-f", "-", *flags], input=FILES)
     assert "GlobalTenantResource" in result.stdout
-    assert ("--platform gke" in " ".join(result.output.split())) == (not flags), result.output
     assert ("gke-managed-cim" in result.output) == (not flags)

@@ -62,7 +62,8 @@ async def with_revocations(prediction: Prediction, proposal: Proposal, targets: 
 
     evidence = await prediction.evidence(proposal, targets, proposal.plan.having(()))
     evidence.inventory.records.update({record.key: record for each in bindings if (record := each.decision.item.record)})
-    rule = AccessRule(evidence.inventory, evidence.applies.replacements, prediction.now, evidence.applies.has_left)
+    applies, why_reserved = evidence.applies, evidence.reservations.why_waiting
+    rule = AccessRule(evidence.inventory, applies.replacements, prediction.now, applies.has_left, why_reserved)
     concerned = {binding.decision.key: binding for binding in bindings if rule.concerns(binding.decision)}
     plan_ctx = prediction.plan_ctx
     subjects = await read_subjects(plan_ctx.reader, evidence.owner, (binding.decision for binding in concerned.values()))

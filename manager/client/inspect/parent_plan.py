@@ -39,7 +39,6 @@ from policy.apply.account_limit import limit_warnings
 from policy.kube.contents import has_data, is_binding
 from policy.plan.messages.failures import some
 from policy.plan.messages.hints import source_hints
-from policy.plan.messages.platform_namespaces import platform_warnings
 from policy.plan.ownership.takeovers import describe_notes
 from policy.plan.producers.departure import departures
 from policy.rollout.progress import Phase, Progress
@@ -154,8 +153,7 @@ class ParentPlan:
         limited = budgeted(proposal, parent, records, self._request, has_left)
         report = await self._previewed(prediction, PlanState.PLANNED, limited)
         takeovers = describe_notes({target.decision.key: target.note for target in report.targets if target.note})
-        unreserved = platform_warnings(parent.intent(), prediction.plan_ctx.tenancy, proposal.selection.units)
-        report = replace(report, warnings=(*report.warnings, *takeovers, *unreserved))
+        report = replace(report, warnings=(*report.warnings, *takeovers))
         if not self._planner.only_renders:
             report = replace(report, warnings=(*report.warnings, *limit_warnings(parent, prediction.plan_ctx.accounts)))
 

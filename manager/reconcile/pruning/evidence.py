@@ -56,6 +56,7 @@ async def gather(plan_ctx: PlanContext, plan: Plan, inventory: InventoryView, ap
         contents={},
         references={},
         in_deletable_container={},
+        preset=plan_ctx.settings.platform,
     )
 
 

@@ -38,6 +38,7 @@ from policy.plan.subjects import (
 )
 from policy.removal.access import AccessRule, Revocation, Unfinished, Verdict, is_unapplied
 from policy.removal.handover import SHORT_WAIT
+from policy.removal.reserved import Reservations
 from policy.ssa.ownership import field_manager, observe
 from policy.ssa.payload import digest_of
 
@@ -72,7 +73,9 @@ async def revoke(
     if not bindings or not state.parent.traits.has_groups:
         return {}, Result()
     plan_ctx = ctx.scheduler.plan_context(state.parent)
-    rule = AccessRule(state.for_gates(), replacements_in(state, bindings), ctx.clock.now(), _departures(plan_ctx, state.parent))
+    has_left = _departures(plan_ctx, state.parent)
+    why_reserved = Reservations(state.parent, plan_ctx.tenancy, plan_ctx.settings.platform).why_waiting
+    rule = AccessRule(state.for_gates(), replacements_in(state, bindings), ctx.clock.now(), has_left, why_reserved)
     concerned = {binding.decision.key: binding for binding in bindings if rule.concerns(binding.decision)}
     try:
         subjects = await read_subjects(ctx.cluster, owner, (binding.decision for binding in concerned.values()))

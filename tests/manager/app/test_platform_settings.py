@@ -1,14 +1,16 @@
-"""The flags for a platform, and the hint of a controller that lacks them."""
+"""The flags for a platform, and what a controller detects without them."""
 
 import json
-from unittest.mock import AsyncMock, Mock
+from unittest.mock import AsyncMock
 
 import click
 import pytest
 
-from manager.app import platform_hint
+from apis.problems import Unavailable
 from manager.cli.platform_options import PLATFORMS, chosen_preset
-from policy.platforms import NO_PRESET, PRESETS
+from manager.kube.platform import with_platform
+from policy.platforms import PRESETS, Preset
+from policy.settings import DEFAULTS
 
 
 def test_the_flag_offers_every_preset():
@@ -31,13 +33,18 @@ def test_trusted_roles_replace_those_of_the_preset():
         ("none", "v1.31.1", "apps", {}),
     ],
 )
-async def test_the_controller_names_the_missing_preset(monkeypatch, platform, version, group, labels):
-    log, cluster = Mock(), AsyncMock()
-    monkeypatch.setattr(platform_hint, "log", log)
+async def test_the_api_decides_only_the_reserved_namespaces_unless_the_flag_is_set(platform, version, group, labels):
+    cluster = AsyncMock()
     cluster.get_raw.return_value = json.dumps({"gitVersion": version, "groups": [{"name": group}]})
     cluster.get.return_value = {"metadata": {"labels": labels}}
-    await platform_hint.log_platform(cluster, PRESETS[platform])
-    log.warning.assert_not_called()
-    await platform_hint.log_platform(cluster, NO_PRESET)
-    assert log.warning.called == (platform != "none")
-    assert all(f"--platform {platform}" in call.kwargs["message"] for call in log.warning.call_args_list)
+    expected = Preset(reserved_namespaces=PRESETS[platform].reserved_namespaces, detected=True)
+    assert (await with_platform(cluster, DEFAULTS)).platform == expected
+    for chosen in PRESETS.values():
+        assert (await with_platform(cluster, DEFAULTS.with_flags(platform=chosen))).platform == chosen
+
+
+async def test_a_failed_request_is_not_taken_for_an_unknown_platform():
+    cluster = AsyncMock()
+    cluster.get_raw.side_effect = Unavailable("the API server is starting")
+    with pytest.raises(Unavailable):
+        await with_platform(cluster, DEFAULTS)

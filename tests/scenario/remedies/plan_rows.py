@@ -6,7 +6,6 @@ from apis.intent import Identity
 from apis.meta import ACCOUNTS_NAMESPACE
 from policy.accounts_namespace import namespace_manifest
 from tests.scenario.remedies.command_rows import (
-    APPLY,
     CLUSTER,
     PLAN_IN_CLUSTER,
     add,
@@ -27,7 +26,6 @@ from tests.support.capsule import membership
 from tests.support.stage import RBAC, VERSION, config_map, group
 
 DATA = claim("slow")
-PROVIDED = "gke-managed-system"
 
 
 def namespace(name: str, **labels: str) -> Manifest:
@@ -77,25 +75,6 @@ def change_during_cordon(scene: Scene) -> None:
         scene.says("Cordoned")
     scene.label(scene.a, {"storage": "new"})
     scene.edit(cordoned=False)
-
-
-def for_all_namespaces(scene: Scene, **fields: object) -> None:
-    """The files have a namespace of GKE, which the parent selects together with `a`."""
-    selected = group(X, namespaceSelector={"matchLabels": {"of": scene.stage.mark}}, **fields)
-    write(scene, parent(scene, selected, scope="AllNamespaces"))
-    write(scene, *(namespace(name, of=scene.stage.mark) for name in (scene.a, PROVIDED)), name="more")
-
-
-def leaves_out_provided(flags: str = "") -> Step:
-    """With these flags, the plan has neither the warning nor a target in the namespace of GKE."""
-
-    def step(scene: Scene) -> None:
-        assert f"{PROVIDED}/x" in scene.message
-        output = scene.run(f"{scene.line} {flags}").output
-        assert [text in output for text in (f"{scene.a}/x", f"{PROVIDED}/x", "can break")] == [True, False, False], output
-        APPLY(scene)
-
-    return step
 
 
 def tenant_of_capsule(scene: Scene) -> None:
@@ -167,16 +146,6 @@ PLAN_ROWS = {
     ),
     "plan of a change without a safe order": row(
         PLAN_IN_CLUSTER, new_label_and_selector, {"first set only spec.cordoned: true in ": change_during_cordon}
-    ),
-    "plan for the namespaces of a provider": row(
-        "plan {file} {more} --verbose",
-        for_all_namespaces,
-        {
-            "list the names in namespaceNames.exclude or, on gke": then(
-                lambda scene: for_all_namespaces(scene, namespaceNames={"exclude": [PROVIDED]}), leaves_out_provided()
-            ),
-            "(flag --platform gke)": leaves_out_provided("--platform gke"),
-        },
     ),
     "plan with a Tenant of Capsule": row(
         "plan {file} {more}", tenant_of_capsule, {"are ignored: to use them, set --tenants capsule": replan("--tenants capsule")}
