@@ -4,7 +4,7 @@
 | --- | --- | --- |
 | `vtemplate.to.kb.io`, `vtemplate.kb.io` | deletion of a Template | `/validate-<group>-v1alpha1-template` |
 | the others of v1 and legacy | creation of an instance, or a change of its spec | `/validate-<group>-v1alpha1-<kind>` |
-| `parameters.<group>` | a namespaced instance with special characters in a value | `/parameters/<API group>` |
+| `parameters.<group>` | a new spec of a namespaced instance; in v2, only with special characters | `/parameters/<API group>` |
 | `collection.<group>` | garbage collection of an object of a v1 or legacy instance | `/collection/<API group>` |
 | `drift.templates.v2.stakater.com` | update or deletion of an output of a strict Template | `/drift` |
 
@@ -54,7 +54,7 @@ _NOT_A_RESTORED_INSTANCE = {
         f"!((request.operation == 'CREATE' ? {restore_name('object')} != '' : {UPDATES_FROM_BACKUP}) && {MAY_WRITE_RECORDS})"
     ),
 }
-# It selects every value that `policy.stakater.plain_values` refuses, so an outage does not block the other instances.
+# It selects every value of v2 that `policy.stakater.plain_values` refuses, so an outage does not block the other instances.
 _HAS_SPECIAL_VALUE = {
     "name": "has-special-characters",
     "expression": (
@@ -152,7 +152,7 @@ def _parameters_webhook(kind: Kind, place: Place, bundle: str) -> Manifest:
     return webhook(place, bundle, parameters_path(kind.family), f"parameters.{kind.group}", seconds=SECONDS, failure="Fail") | {
         "rules": [rule | {"resources": [kind.plural]}],
         "sideEffects": "None",
-        "matchConditions": [*_CHANGED, _HAS_SPECIAL_VALUE, _NOT_A_RESTORED_INSTANCE],
+        "matchConditions": [*_CHANGED, *([_HAS_SPECIAL_VALUE] if kind.family is Family.V2 else []), _NOT_A_RESTORED_INSTANCE],
     }
 
 

@@ -1,4 +1,4 @@
-"""Denies a parameter value of a namespaced instance that could inject YAML into its Go template."""
+"""Denies a parameter value of a namespaced instance that could inject YAML, or obtain the credentials of a chart."""
 
 from apis.kind import Kind, Parent
 from apis.meta import Manifest
@@ -26,5 +26,5 @@ class ParameterWebhook:
         names = unchecked_parameters(instance, template, before)
         if not names:
             return ALLOWED
-        message = refusal(instance, names[0], has_template=template is not None)
+        message = refusal(instance, names[0], template)
         return ALLOWED | {"warnings": [message]} if template is None and self._warns else deny(message)

@@ -76,6 +76,26 @@ def test_a_cluster_scoped_instance_is_the_platforms():
 
 @pytest.mark.parametrize(("group", "field"), [(V1, "`validation`"), (V2, "`type`")])
 def test_the_message_names_the_field_of_the_api_group_and_no_value(group, field):
-    message = refusal(instance(group, given(INJECTION)), "P", has_template=True)
+    message = refusal(instance(group, given(INJECTION)), "P", template(group))
     assert field in message
     assert INJECTION not in message
+
+
+CREDENTIALS = {"password": {"name": "registry", "key": "token"}}
+
+
+@pytest.mark.parametrize(
+    ("repository", "declared", "refused"),
+    [
+        ({"repoUrl": "https://${P}/charts", **CREDENTIALS}, {}, True),
+        ({"repoUrl": "${{P}}", **CREDENTIALS}, {}, True),
+        ({"repoUrl": "https://${P}/charts", **CREDENTIALS}, {"validation": "^(a|b).example$"}, False),
+        ({"repoUrl": "https://${P}/charts"}, {}, False),
+        ({"repoUrl": "https://charts.example", "version": "${P}", **CREDENTIALS}, {}, False),
+    ],
+)
+def test_an_instance_does_not_choose_the_server_that_gets_the_credentials(repository, declared, refused):
+    found, chosen = template(V1, {"helm": {"chart": {"repository": repository}}}, **declared), instance(V1, given("own.example"))
+    assert bool(unchecked_parameters(chosen, found)) is refused
+    assert unchecked_parameters(chosen, found, chosen) == []
+    assert not refused or "gets the credentials" in refusal(chosen, "P", found)
