@@ -19,6 +19,7 @@ from apis.intent import WriteOptions
 from apis.meta import Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
+from policy.kube.contents import grants_access
 from policy.plan.decide import Decision, Owner
 from policy.plan.writing.apply_body import Draft
 from policy.plan.writing.write_options import as_sole_owner, merge_maps, without, without_added_metadata
@@ -49,10 +50,11 @@ def draft_apply(decision: Decision, desired: Desired, owner: Owner, found: Manif
 
 
 def _retained(decision: Decision, applied: Manifest, manifest: Manifest) -> Manifest:
-    """The applied fields that stay if the manifest lacks them. Those that pass from another parent do not."""
+    """The applied fields that stay if the manifest lacks them. Those that pass from another parent do not, nor does access."""
     if decision.item.transfer_from:
         return {}
-    dropped = (*((name,) for name in data_fields(manifest)), ("metadata", "annotations", HELM_RESOURCE_POLICY))
+    granting = ("subjects", "rules") if grants_access(decision.key) else ()
+    dropped = (*((name,) for name in (*data_fields(manifest), *granting)), ("metadata", "annotations", HELM_RESOURCE_POLICY))
     retained: Manifest = without(applied, dropped)
     return retained
 

@@ -84,3 +84,31 @@ def test_item_dropped_from_a_list_is_removed(stage: TemplateStage) -> None:
     stage.deployed(stage.instance("web", template, stage.home, sync=True))
     stage.retext(template, app(CONTEXT, FIRST, third))
     stage.becomes(app(None, namespace=stage.home), lambda now: variables_of(now) == [FIRST, third])
+
+
+RBAC = "rbac.authorization.k8s.io"
+
+
+@pytest.mark.parametrize(
+    ("kind", "fixed", "granting"),
+    [
+        (
+            "RoleBinding",
+            {"roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": "view"}},
+            {"subjects": [{"kind": "User", "name": "ann"}]},
+        ),
+        ("Role", {}, {"rules": [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get"]}]}),
+    ],
+    ids=["subjects", "rules"],
+)
+def test_a_removed_list_that_grants_access_does_not_stay(
+    stage: TemplateStage, kind: str, fixed: Manifest, granting: Manifest
+) -> None:
+    stage.manager()
+    manifest, (field,) = ref(f"{RBAC}/v1", kind, "team") | fixed, granting
+    template = stage.template("team", manifest | granting)
+    stage.ready(stage.instance("team", template, stage.home, sync=True))
+    target = ref(f"{RBAC}/v1", kind, "team", stage.home)
+    assert stage.read(target)[field]
+    stage.api.merge_patch(template, {"resources": {"manifests": [manifest]}}).expect(200)
+    stage.becomes(target, lambda live: not live.get(field))
