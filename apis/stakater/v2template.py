@@ -113,7 +113,7 @@ class Parameter(Published):
     disable_override: Switch = False
     """If true, instances cannot set the parameter."""
     expose_in_status: Switch = False
-    """Whether instances show the value in their status. Anyone who can read an instance sees it, so do not use it for secrets."""
+    """Whether instances show the value in their status. A value from a Secret is never shown."""
 
 
 class NamespaceList(Published):

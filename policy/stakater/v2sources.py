@@ -9,7 +9,8 @@ from apis.problems import Blocked, Forbidden, Invalid, Problem, Unavailable
 from apis.reasons import Reason
 from apis.stakater.v2status import FallbackReason
 from policy.kube import jsonpath
-from policy.tenancy import terminating
+from policy.stakater.v2targets import owning_tenant
+from policy.tenancy import Tenancy, terminating
 
 
 class SourceNotFound(Blocked):
@@ -81,6 +82,21 @@ def _matches(source: ObjectRef, root: Manifest, remedy: str, *, optional: bool =
     if not found and not optional:
         raise Blocked(Reason.PARAMETER_RESOLUTION_FAILED, f"the path finds nothing: {remedy}, or set a defaultValue")
     return path, found
+
+
+def check_same_tenant(namespace: str, home: str, world: Tenancy) -> None:
+    """Raise BadSource if the shared ServiceAccount would read a Secret of another tenant for a tenant's instance in `home`."""
+    if not namespace or namespace == home:
+        return
+    theirs, ours = owning_tenant(namespace, world), owning_tenant(home, world)
+    if not (theirs and ours) and (world.unknown or world.unclear):
+        remedy = world.unknown or f"correct Tenant {', '.join(sorted(world.unclear))}"
+        raise Unavailable(f"the tenant of namespace {namespace} is not known: {remedy}")
+    if theirs and ours and theirs != ours:
+        remedy = "read another namespace, or name a ServiceAccount that may read them in spec.serviceAccountRef"
+        raise BadSource(
+            Reason.PARAMETER_RESOLUTION_FAILED, f"the Secrets of namespace {namespace} belong to another tenant: {remedy}"
+        )
 
 
 def source_failure(name: str, source: KeyRef | ObjectRef, problem: Problem) -> Problem:

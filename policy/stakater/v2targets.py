@@ -50,14 +50,14 @@ def check_output(ref: Ref, reserved: frozenset[str], source: str) -> None:
         raise Invalid(Reason.TEMPLATE_EXECUTION_FAILED, message)
 
 
-def _tenant(namespace: str, world: Tenancy) -> str:
+def owning_tenant(namespace: str, world: Tenancy) -> str:
     """The Tenant comes first, because admission does not guard the label of Multi Tenant Operator."""
     return world.owner.get(namespace) or tenant_of(namespace, world)
 
 
 def may_be_confined(template: Ref, world: Tenancy) -> bool:
     """Whether a Template is in the namespace of a Tenant, or could be while the Tenants are not known."""
-    return bool(_tenant(template.namespace, world) or world.unknown or world.unclear)
+    return bool(owning_tenant(template.namespace, world) or world.unknown or world.unclear)
 
 
 def check_confined(ref: Ref, template: Ref, home: str, world: Tenancy, source: str) -> None:
@@ -67,8 +67,8 @@ def check_confined(ref: Ref, template: Ref, home: str, world: Tenancy, source: s
     """
     if not may_be_confined(template, world) or ref.namespace in (home, template.namespace):
         return
-    tenant = _tenant(template.namespace, world)
-    if tenant and ref.namespace and _tenant(ref.namespace, world) == tenant:
+    tenant = owning_tenant(template.namespace, world)
+    if tenant and ref.namespace and owning_tenant(ref.namespace, world) == tenant:
         return
 
     what, owner = f"{source}: {ref.api_version}/{ref.kind} {ref.name}", f"Template {template.namespace}/{template.name}"

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from apis.meta import Manifest
+from apis.meta import Manifest, text_at
 from apis.stakater.v2status import MATCHED_MAX
 from manager.reconcile.rendering.rendered import RenderedInstance, ResolvedParameter
 from manager.reconcile.reporting.status import next_parents
@@ -74,9 +74,14 @@ def _fallbacks(parameters: Iterable[Manifest]) -> list[str]:
 
 
 def resolved_parameters(made: RenderedInstance) -> list[Manifest]:
-    """The source of each parameter. The value is included only if the Template sets `exposeInStatus`."""
+    """The source of each parameter. The value is included only if the Template sets `exposeInStatus`, and never from a Secret."""
     shown = _exposed((made.template.get("spec") or {}).get("parameters") or ())
-    return [_parameter(each, exposed=each.name in shown) for each in made.parameters]
+    return [_parameter(each, exposed=each.name in shown and not _is_secret(each)) for each in made.parameters]
+
+
+def _is_secret(resolved: ResolvedParameter) -> bool:
+    source = resolved.source or {}
+    return not resolved.fallback and ("secretKeyRef" in source or text_at(source, "objectFieldRef", "kind") == "Secret")
 
 
 def _exposed(declared: Iterable[Manifest]) -> frozenset[str]:

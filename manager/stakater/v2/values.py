@@ -1,7 +1,7 @@
 """Resolves the `valueFrom` parameters of a v2 instance: reads each object as a ServiceAccount and registers it for watching."""
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import field, replace
 from typing import Any, Final, Self
 
@@ -20,6 +20,7 @@ from policy.ssa.lineage import query_id
 from policy.stakater.keys import text as text_of
 from policy.stakater.v2sources import (
     SourceNotFound,
+    check_same_tenant,
     check_scope,
     check_source,
     selected,
@@ -92,7 +93,10 @@ class ValueReader:
         if source.namespaces is not None:
             return value_of_list(source, await self._list_in_namespaces(resource, await self._namespaces(source)))
         if not source.name:
-            return value_of_list(source, await self._read(resource, namespace, ""), nested=self.nested)
+            self._check_tenants(resource, [namespace])
+            items = await self._read(resource, namespace, "")
+            self._check_tenants(resource, {item["metadata"].get("namespace", "") for item in items})
+            return value_of_list(source, items, nested=self.nested)
         return value_of_object(source, await self._one(resource, namespace, source.name))
 
     async def _namespaces(self, source: ObjectRef) -> list[str]:
@@ -105,6 +109,7 @@ class ValueReader:
 
     async def _list_in_namespaces(self, resource: Resource, namespaces: Sequence[str]) -> list[Manifest]:
         """List each namespace separately, so that a RoleBinding in each is enough. They share one cluster-wide watch."""
+        self._check_tenants(resource, namespaces)
         watched = Source(resource, "", "", "")
         readable = [name for name in namespaces if not self._is_hidden(resource, name)]
         found = await asyncio.gather(*(self.inputs.read(replace(watched, namespace=name), name, watched) for name in readable))
@@ -113,6 +118,7 @@ class ValueReader:
         return listed
 
     async def _one(self, resource: Resource, namespace: str, name: str) -> Manifest:
+        self._check_tenants(resource, [namespace])
         found = await self._read(resource, namespace, name)
         if not found:
             message = "the object does not exist: create it, or set a defaultValue"
@@ -125,6 +131,12 @@ class ValueReader:
         items = await self.inputs.read(Source(resource, namespace, name, ""))
         self._found.extend(items)
         return [item for item in items if not self._is_hidden(resource, item["metadata"].get("namespace", ""))]
+
+    def _check_tenants(self, resource: Resource, namespaces: Collection[str]) -> None:
+        """A list fails instead of leaving these Secrets out, because the objects that were rendered from them would be pruned."""
+        if not self.named and (resource.group, resource.kind) == SECRETS:
+            for namespace in sorted(namespaces):
+                check_same_tenant(namespace, self.home, self.inputs.tenancy)
 
     def _is_hidden(self, resource: Resource, namespace: str) -> bool:
         return namespace in self.reserved and (resource.group, resource.kind) == SECRETS

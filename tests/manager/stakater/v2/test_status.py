@@ -129,3 +129,19 @@ def test_outputs_of_a_frozen_instance_use_only_the_parameters_in_the_status() ->
     }
     assert parameters_of(MADE, parent, resolved_parameters(MADE), frozen=True) == {"shown": '["a",1]'}
     assert parameters_of(None, parent, (), frozen=True) == {"shown": "old"}
+
+
+@pytest.mark.parametrize(
+    ("source", "fallback", "shown"),
+    [
+        ({"secretKeyRef": {"name": "db", "key": "password"}}, "", False),
+        ({"objectFieldRef": {"apiVersion": "v1", "kind": "Secret", "jsonPath": ".items"}}, "", False),
+        ({"secretKeyRef": {"name": "db", "key": "password"}}, "SourceNotFound", True),
+        ({"configMapKeyRef": {"name": "db", "key": "host"}}, "", True),
+    ],
+)
+def test_a_value_from_a_secret_is_not_exposed(source: Manifest, fallback: str, shown: bool) -> None:
+    made = RenderedInstance(
+        template({"name": "a", "exposeInStatus": True}), parameters=[ResolvedParameter("a", "x", source, fallback)]
+    )
+    assert ("value" in resolved_parameters(made)[0]) is shown

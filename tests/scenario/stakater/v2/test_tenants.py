@@ -66,3 +66,28 @@ def test_a_tenants_template_creates_no_cluster_scoped_object(stage: TemplateStag
     role = json.dumps(ref("rbac.authorization.k8s.io/v1", "ClusterRole", stage.name("reader"), dev))
     instance = stage.v2_instance("app", stage.v2_template("app", dev, role), dev)
     assert "is cluster-scoped" in message(stage.phase(instance, "Failed"))
+
+
+@pytest.mark.e2e(but="by name")
+@pytest.mark.parametrize("query", ["by name", "in one namespace", "in selected namespaces"])
+def test_the_shared_service_account_reads_no_secret_of_another_tenant(stage: TemplateStage, query: str) -> None:
+    dev = stage.namespace("dev", stage.tenant("solar"))
+    other = stage.namespace("other", stage.tenant("wind"), read=stage.mark)
+    for namespace in (other, stage.home):
+        stage.create(ref("v1", "Secret", "db", namespace) | {"stringData": {"password": f"of-{namespace}"}})
+    listed = {"apiVersion": "v1", "kind": "Secret", "jsonPath": ".items[*].data.password"}
+    source = {
+        "by name": {"secretKeyRef": {"namespace": other, "name": "db", "key": "password"}},
+        "in one namespace": {"objectFieldRef": listed | {"namespace": other}},
+        "in selected namespaces": {"objectFieldRef": listed | {"namespaceSelector": {"matchLabels": {"read": stage.mark}}}},
+    }[query]
+    stage.manager()
+    text = settings("read", "{a: {{ .parameters.value | toString | quote }}}")
+    template = stage.v2_template("app", dev, text, parameters=[{"name": "value"}], sync=REVERT)
+    instance = stage.v2_instance("app", template, dev, {"name": "value", "valueFrom": source, "defaultValue": "none"})
+    assert f"the Secrets of namespace {other} belong to another tenant" in message(stage.phase(instance, "Failed"))
+    stage.api.get(config("read", dev)).expect(404)
+
+    of_platform = {"secretKeyRef": {"namespace": stage.home, "name": "db", "key": "password"}}
+    edit(stage, instance, parameters=[{"name": "value", "valueFrom": of_platform}])
+    assert stage.there(config("read", dev))["data"] == {"a": f"of-{stage.home}"}

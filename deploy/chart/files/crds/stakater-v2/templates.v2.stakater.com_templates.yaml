@@ -140,8 +140,7 @@ spec:
                       description: If true, instances cannot set the parameter.
                       type: boolean
                     exposeInStatus:
-                      description: Whether instances show the value in their status. Anyone who can read an instance sees
-                        it, so do not use it for secrets.
+                      description: Whether instances show the value in their status. A value from a Secret is never shown.
                       type: boolean
                   x-kubernetes-validations:
                   - message: 'cannot be both required and non-overridable: remove required or disableOverride'
