@@ -3,6 +3,7 @@
 from base64 import b64decode
 from typing import Any
 
+from apis.meta import KEEP_GENERATED
 from manager.stakater.generated.store import DATA_KEY, RENDERING_OF
 from policy.stakater.generated.stored import decode
 from tests.support.api import Manifest, eventually, ref
@@ -94,6 +95,12 @@ class Database:
     def annotate(self, key: str, value: str | None) -> None:
         """Set or remove an annotation of the instance."""
         self.stage.api.merge_patch(self.instance, {"metadata": {"annotations": {key: value}}}).expect(200)
+
+    def keep(self) -> Database:
+        """Keep the generated values through all later edits."""
+        self.annotate(KEEP_GENERATED, "true")
+        self.stage.managers[-1].idle()
+        return self
 
     def waits(self) -> str:
         """Wait until the instance reports that its edit waits, and return the message."""

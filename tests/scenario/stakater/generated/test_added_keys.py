@@ -4,7 +4,6 @@ from base64 import b64decode
 
 import pytest
 
-from apis.meta import KEEP_GENERATED
 from tests.scenario.stakater.generated.database import GOTEMPLATE, Database
 from tests.support import velero
 from tests.support.api import eventually, ref
@@ -20,7 +19,7 @@ def with_token(value: str) -> str:
 
 def shared(stage: TemplateStage, kind: str, **sync: object) -> Database:
     stage.manager()
-    database = Database(stage, kind, **sync).install()
+    database = Database(stage, kind, **sync).install().keep()
     stage.api.merge_patch(database.secret, {"stringData": {"a-token": THEIRS}}).expect(200)
     return database
 
@@ -45,7 +44,6 @@ def test_the_key_keeps_its_value_and_later_drift_is_repaired(stage: TemplateStag
 @pytest.mark.parametrize(("kind", "value"), [("v1", "{{ $password }}"), ("v2", "app:{{ $password }}")])
 def test_a_key_that_repeats_a_kept_password_replaces_neither_value(stage: TemplateStage, kind: str, value: str) -> None:
     database = shared(stage, kind)
-    database.annotate(KEEP_GENERATED, "true")
     before = database.values()
     database.edit_template(gotemplate=with_token(value))
     assert "remove the key from the Secret" in stage.ready(database.instance, "False")["message"]
@@ -72,7 +70,7 @@ def test_a_key_in_another_namespace_is_neither_copied_nor_replaced(stage: Templa
     other = stage.create(ref("v1", "Secret", "db", stage.home) | {"stringData": {"token": THEIRS}})
     metadata = f"{{name: db, namespace: {stage.home}, labels: {{{labels}}}}}"
     first = f"{GOTEMPLATE}---\napiVersion: v1\nkind: Secret\nmetadata: {metadata}\nstringData:\n  user: app\n"
-    database = Database(stage, "v2", first).install()
+    database = Database(stage, "v2", first).install().keep()
 
     def value_of(key: str) -> str:
         return b64decode(stage.read(other)["data"].get(key, "")).decode()

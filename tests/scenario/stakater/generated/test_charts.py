@@ -40,14 +40,15 @@ def test_lookup_keeps_the_password_and_its_checksum_until_a_rotation(publish: Pu
 
 @pytest.mark.soak
 @KINDS
-def test_a_chart_without_lookup_warns_and_keeps_its_values_on_request(publish: Publish, kind: str) -> None:
+def test_a_chart_without_lookup_waits_and_keeps_its_values_on_request(publish: Publish, kind: str) -> None:
     database = publish(kind, WITHOUT_LOOKUP).install()
     before = database.content()
-    assert KEEP_GENERATED in database.warning()
     assert database.restart() == []
-    database.annotate(KEEP_GENERATED, "true")
-    database.set_port("6432")
-    assert database.content() == before | {"port": "6432"}
+    database.edit_template(helm={"chart": {"repository": {"version": "1.1.0"}}})
+    assert KEEP_GENERATED in database.waits()
+    assert database.content() == before
+    database.keep().shows(version="1.1.0")
+    assert database.content() == before | {"version": "1.1.0"}
     assert not database.warning()
 
 
@@ -56,7 +57,8 @@ def test_random_values_of_a_values_template_are_kept(stage: TemplateStage, publi
     database = publish("v2", WITHOUT_LOOKUP.replace("randAlphaNum 24", ".Values.password"))
     database.edit_template(helm={"valuesTemplate": "password: x{{ randAlphaNum 24 }}"})
     assert database.install().restart() == []
-    assert database.warning()
+    stage.edit(database.instance, parameters=[{"name": "PORT", "value": "6432"}])
+    assert "data.password of Secret db" in database.waits()
 
 
 @pytest.mark.soak
@@ -124,7 +126,7 @@ def test_a_secret_that_is_rendered_once_keeps_all_values_in_a_new_version(publis
     database.set_port("6432")
     assert database.restart() == []
     assert database.values() == before
-    assert not database.warning() + database.warning("GeneratedValuesUnverified")
+    assert not database.warning()
 
     saved = velero.back_up(database.stage.api, database.secret, database.settings, database.instance)
     for manifest in reversed(saved):
@@ -239,7 +241,7 @@ def test_a_chart_follows_new_apis_and_a_partial_discovery_prunes_nothing(stage: 
     for freshness in ("Current", "Stale"):
         stage.managers[0].wrap = lambda cluster, freshness=freshness: PartialDiscovery(cluster, f"{stage.mark}.test", freshness)
         database.restart()
-    database.set_port("6432")
+    database.keep().set_port("6432")
     assert stage.read(created)["metadata"] == created["metadata"]
 
 

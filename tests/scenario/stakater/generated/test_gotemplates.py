@@ -61,7 +61,7 @@ def test_the_advice_keeps_the_values_through_an_edit(stage: TemplateStage, kind:
     assert "data.password of Secret db" in database.waits()
     assert f'{KEEP_GENERATED}: "true"' in database.waits()
     assert database.content() == before
-    database.annotate(KEEP_GENERATED, "true")
+    database.keep()
     database.shows(**before | {"port": "6432", "uri": before["uri"].replace("db:5432", "db:6432")})
 
 
@@ -107,7 +107,7 @@ def test_withdrawn_access_ends_while_the_edit_waits(stage: TemplateStage, kind: 
         return [each["name"] for each in stage.read(ref(f"{RBAC}/v1", "RoleBinding", name, database.space)).get("subjects") or ()]
 
     assert (users("team"), users("guests"), database.content()) == (["alice"], [], before)
-    database.annotate(KEEP_GENERATED, "true")
+    database.keep()
     eventually(lambda: users("team") == ["alice", "carol"])
     stage.gone(ref(f"{RBAC}/v1", "RoleBinding", "guests", database.space))
 
@@ -126,7 +126,7 @@ def test_a_binding_of_another_source_is_pruned_while_the_edit_waits(stage: Templ
 def test_refused_edits_lose_no_value(stage: TemplateStage) -> None:
     database = installed(stage, "v2")
     before = database.content()
-    database.annotate(KEEP_GENERATED, "true")
+    database.keep()
     for name in ("Not_Valid", "Still_Not_Valid"):
         database.edit_template(gotemplate=GOTEMPLATE.replace("name: settings", f"name: {name}"))
         eventually(lambda name=name: name in stage.condition(database.instance)["message"])
@@ -139,7 +139,7 @@ def test_refused_edits_lose_no_value(stage: TemplateStage) -> None:
 @KINDS
 def test_only_a_new_value_of_the_annotation_rotates(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
-    database.annotate(KEEP_GENERATED, "true")
+    database.keep()
     before = database.content()
     database.annotate(ROTATE_GENERATED, "2026-12")
     eventually(lambda: database.content()["password"] != before["password"] and is_consistent(database.content()))
@@ -163,7 +163,7 @@ def test_removing_the_annotation_cancels_a_refused_rotation(stage: TemplateStage
 @KINDS
 def test_a_field_that_may_not_match_is_reported_until_a_rotation(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
-    database.annotate(KEEP_GENERATED, "true")
+    database.keep()
     database.edit_template(gotemplate=GOTEMPLATE.replace("  uri:", '  upper: "{{ upper $password }}"\n  uri:'))
     warning = eventually(lambda: database.warning("GeneratedValuesUnverified"))
     assert "so data.upper of Secret db may not match" in warning
@@ -180,7 +180,7 @@ def test_the_password_of_another_parent_is_neither_replaced_nor_revealed(stage: 
     secret = database.secret | {"stringData": {"password": "of-another-parent"}}
     policy = {"condition": "object == null", "protect": False}
     stage.ready(stage.global_resource("owner", group(secret, policy=policy), scope="None"))
-    database.install().set_port("6432")
+    database.install().keep().set_port("6432")
     database.edit_template(gotemplate=GOTEMPLATE.replace("sha256sum $password", "$password"))
     assert "give the Secret another name" in stage.ready(database.instance, "False")["message"]
     assert "of-another-parent" not in str([stage.read(database.instance), stage.read(database.settings)])
@@ -209,7 +209,7 @@ def test_a_refused_copy_names_each_secret_that_needs_another_name(stage: Templat
 @KINDS
 def test_the_servers_error_does_not_quote_a_password(stage: TemplateStage, kind: str) -> None:
     database = installed(stage, kind)
-    database.annotate(KEEP_GENERATED, "true")
+    database.keep()
     database.edit_template(gotemplate=GOTEMPLATE.replace("name: settings", 'name: settings, labels: {a: "!{{ $password }}"}'))
     assert database.values()["password"] not in stage.ready(database.instance, "False")["message"]
 

@@ -29,7 +29,7 @@ template:
 """
 
 CHARTS = {
-    # the Secret, another file, the keys that an edit replaces, and the runs for new values and for a new version
+    # the Secret, another file, the keys that `lookup` does not keep, and the runs for new values and for a new version
     "nothing-generated": (WITHOUT_LOOKUP.replace("randAlphaNum 24", '"fixed"'), "", set(), [2, 2]),
     "no-lookup": (WITHOUT_LOOKUP + CA + USER, "", {"password", "ca.crt"}, [2, 2]),
     "lookup": (SECRET, "", set(), [2, 2]),
@@ -96,13 +96,14 @@ def test_the_runs_for_an_edit(stage, publish, runs, kind, name):
     secret, other, replaced, expected = CHARTS[name]
     database = publish(kind, secret, other, settings=SETTINGS).install()
     stage.managers[0].idle()
-    before, warning = database.values(), database.warning()
+    if replaced - {"port"}:  # the edit would wait
+        database.keep()
+    before = database.values()
     runs.clear()
     database.set_port("6432")
     for_values = len(runs)
     set_version(database)
-    assert database.warning() == warning
-    assert {key for key, value in database.values().items() if value != before[key]} == replaced
+    assert {key for key, value in database.values().items() if value != before[key]} == replaced & {"port"}
     assert [for_values, len(runs) - for_values] == expected
 
 

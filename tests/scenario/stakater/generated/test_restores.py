@@ -89,5 +89,5 @@ def test_a_value_that_is_restored_between_the_plan_and_the_apply_is_kept(stage: 
 
     stage.managers[0].wrap = Restoring
     database.restart()
-    database.set_port("6432")
+    database.keep().set_port("6432")
     database.shows(password="set-by-hand", uri="postgres://app:set-by-hand@db:6432")
