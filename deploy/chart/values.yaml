@@ -116,8 +116,8 @@ charts:
 # List further exceptions here, as NAMESPACE/NAME.
 allowServiceAccounts: []
 
-# The preset for a managed cluster: eks, gke, aks or openshift. Among other settings, it reserves the namespaces of that platform.
-# A change adds or prunes targets there. Preview it with `copyhold plan --platform NAME`; the name `none` stands for no preset.
+# The preset for a managed cluster: eks, gke, aks or openshift. If it is empty, the controller detects the platform, and only
+# reserves its namespaces. `none` reserves none. A change adds or prunes targets there: preview it with `copyhold plan --platform`.
 platform: ""
 
 # With `platform: eks`, the names of the IAM roles whose session names count as different reviewers. `*` matches any text.
