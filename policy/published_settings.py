@@ -39,7 +39,7 @@ class PublishedSettings(Model):
     Every user can read these values, and commands obey them. Never add a credential, a program or a network address.
     """
 
-    model_config = ConfigDict(extra="ignore")  # a newer controller may publish more
+    model_config = ConfigDict(extra="allow")  # another version may publish more
 
     version: str
     kinds: tuple[str, ...]

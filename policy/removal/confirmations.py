@@ -17,6 +17,8 @@ from policy.ssa.payload import digest_of
 _CHECKS = (Reason.PRUNE_BLOCKED, Reason.REPLACEMENT_PENDING, Reason.CONFIRMATION_PENDING)
 """The checks that a removal passes, in order. A confirmation of one also covers those before it."""
 
+HOW_TO_KEEP = "to keep an old target, render it with deletion: Orphan"
+
 
 def is_confirmed(record: Record | None, check: Reason) -> bool:
     """Whether a user has confirmed the removal of a target for this check."""
@@ -65,13 +67,6 @@ def how_to_confirm(command: str) -> str:
     return f"run `{command}`, or {annotate}" if command else annotate
 
 
-def how_to_keep(parent: Parent) -> str:
-    """The alternative to the confirmation of a deletion."""
-    if parent.deleting and parent.argument:
-        return f"to keep them, set deletion: Orphan in their groups, or run `copyhold delete {parent.argument} --keep`"
-    return "to keep an old target, render it with deletion: Orphan"
-
-
 def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]:
     """The type and the message of a condition for each cause that delays a deletion."""
     annotate = how_to_confirm(confirm_command(parent))
@@ -80,7 +75,7 @@ def delays(parent: Parent, records: RecordIndex) -> Iterator[tuple[Reason, str]]
             yield reason, _keeping_message(kept)
     if kept := list(records.with_reason(Reason.CONFIRMATION_PENDING)):
         remedy = f"to confirm exactly these deletions, and lose any data in them, {annotate}{waiting_digest(parent, kept)}"
-        yield Reason.PRUNE_BLOCKED, f"{_keeping_message(kept)}; {how_to_keep(parent)}; {remedy}"
+        yield Reason.PRUNE_BLOCKED, f"{_keeping_message(kept)}; {HOW_TO_KEEP}; {remedy}"
     if kept := list(records.with_reason(Reason.REPLACEMENT_PENDING)):
         remedy = f"if the old objects are in the way, {annotate}{waiting_digest(parent, kept)}"
         yield Reason.REPLACEMENT_PENDING, f"{_keeping_message(kept)}; {remedy}"

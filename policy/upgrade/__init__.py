@@ -29,4 +29,5 @@ until the next edit. `tests/policy/upgrade/test_boundary.py` lists the exception
 | up to 0.6.0 | a status without `failures`, of a parent that waits for a dependency | `parents` |
 | up to 0.6.0 | generated roles without their own label, whose prune roles do not suffice alone | `roles` |
 | up to 0.7.0 | webhooks in place of the admission policies | `webhooks` |
+| up to 0.7.0 | published settings with `confirmDataDeletion` | `settings` |
 """

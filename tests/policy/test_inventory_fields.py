@@ -25,6 +25,7 @@ STORED_POLICY = {
     "rollout": Pace.IMMEDIATE,
     "until": TIME,
     "confirm_deletion": True,
+    "disposable": True,
 }
 UNSTORED_POLICY = {
     "condition": "true",

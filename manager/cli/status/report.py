@@ -17,6 +17,7 @@ from manager.client.overview.subjects import Source
 from manager.client.overview.upgrade import UpgradeObjects
 from policy.findings.abandoned import abandoned_findings
 from policy.findings.accounts import RoleBindings, account_findings
+from policy.findings.before_upgrade import upgrade_findings
 from policy.findings.collect import findings
 from policy.findings.coverage import Coverage
 from policy.findings.finding import Finding, Urgency
@@ -57,7 +58,7 @@ class Report:
     namespace: NamespaceView | None = None
     coverages: Sequence[Coverage] = ()
     may_miss_data: bool = False  # the user cannot list all kinds, in which deleted parents may have left targets
-    may_miss_upgrade: bool = False  # the user cannot list all parents, generated bindings, or Argo CD's Applications
+    may_miss_upgrade: bool = False  # the user cannot list all parents, inventories, generated bindings, or Argo CD's Applications
 
     @property
     def exit_code(self) -> int:
@@ -100,7 +101,8 @@ def report_of(
     omissions = [Omission(source.kind, source.namespace) for source in omitted]
     searched, is_complete = left.data.namespace, not left.data.failures
     old_roles = role_findings(subjects, upgrade.bindings.objects, is_complete=upgrade.bindings.is_complete)
-    steps = (*old_roles, *application_findings(subjects, upgrade.applications.objects))
+    before = upgrade_findings(subjects, upgrade.installed) if upgrade.installed else ()
+    steps = (*before, *old_roles, *application_findings(subjects, upgrade.applications.objects))
     others = (
         *left_findings(left.data.objects, searched, is_complete=is_complete),
         *abandoned_findings(left.locked, searched, left.own, is_administrator=left.is_administrator, is_complete=is_complete),

@@ -1,16 +1,25 @@
-"""Reads the generated bindings and Argo CD's Applications, which show the steps of an upgrade that are still to be done."""
+"""Reads what shows the steps before and after an upgrade: the installed settings, generated bindings and Applications."""
 
 from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
 
+from apis.kind import Parent
 from apis.meta import Manifest
-from apis.problems import Forbidden
+from apis.problems import Blocked, Forbidden, Gone, Invalid
 from apis.values import value_class
 from manager.client.overview.subjects import Source
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
+from manager.kube.published_settings import controller_namespace, read_binding, read_settings
 from manager.kube.resources import RBAC_RESOURCES
+from manager.reconcile.storage.inventory import Inventory
 from policy.apply.field_managers import ARGO_CD, deploying_tool
+from policy.findings.before_upgrade import Installation
+from policy.published_settings import combine
+from policy.settings import assumed_settings
 from policy.upgrade.roles import EARLIER_OUTPUT
+from policy.upgrade.settings import confirms_data, needs_upgrade
 
 
 @value_class
@@ -27,16 +36,38 @@ class UpgradeObjects:
 
     bindings: Visible
     applications: Visible
+    installed: Installation | None = None
+    has_all_records: bool = True
 
     @property
     def is_complete(self) -> bool:
         """Whether no list was refused."""
-        return self.bindings.is_complete and self.applications.is_complete
+        return self.bindings.is_complete and self.applications.is_complete and self.has_all_records
 
 
 async def read_upgrade_objects(cluster: ApiCluster, sources: Sequence[Source]) -> UpgradeObjects:
     """The objects that can concern these sources."""
-    return UpgradeObjects(await _bindings(cluster, sources), await _applications(cluster, sources))
+    installed, has_all_records = await _installation(cluster, [each for source in sources for each in source.subjects])
+    return UpgradeObjects(await _bindings(cluster, sources), await _applications(cluster, sources), installed, has_all_records)
+
+
+async def _installation(cluster: ApiCluster, subjects: Sequence[Parent]) -> tuple[Installation | None, bool]:
+    """The installation if it needs an upgrade to this command's version, and whether all of its inventories could be read."""
+    try:
+        namespace = controller_namespace(await read_binding(cluster))
+        outdated = [each for each in await read_settings(cluster, namespace) if needs_upgrade(each.version)]
+    except Forbidden, Gone, Invalid:  # the report's line on the controller has the cause
+        return None, True
+    if not outdated:
+        return None, True
+    settings = assumed_settings().with_flags(namespace=namespace, **combine(outdated).values)
+    installed = Installation(settings.accounts, all(confirms_data(each.model_extra) for each in outdated))
+    wanted = list(filter(installed.needs_records, subjects))
+    records = {}
+    for parent in wanted:
+        with suppress(Forbidden, Gone, Blocked):  # the report says that the check is incomplete
+            records[parent.uid] = list((await Inventory.load(cluster, parent)).records.values())
+    return replace(installed, records=records), len(records) == len(wanted)
 
 
 async def _bindings(cluster: ApiCluster, sources: Sequence[Source]) -> Visible:

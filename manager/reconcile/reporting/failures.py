@@ -21,7 +21,7 @@ from policy.kube.conditions import ready_of
 from policy.plan.messages.failures import counted, located, some
 from policy.plan.messages.parts import FIELD, NEED_CONFIRMATION, Failure, RenderingFailure, failures_in, of_rendering, of_targets
 from policy.record_index import indexed
-from policy.removal.confirmations import how_to_keep
+from policy.removal.confirmations import HOW_TO_KEEP
 from policy.rollout.messages import halt_parts, position
 from policy.rollout.progress import Phase, Progress
 from policy.rollout.workloads import pod_remedy
@@ -67,7 +67,7 @@ def _of_confirmations(facts: StatusInput) -> Iterator[Failure]:
     # The delete budget's own remedy is removed from the cause, because the remedy below replaces it.
     to_strip = [remedy_of(message) for reason, message in facts.warnings if reason == Reason.PRUNE_BLOCKED]
     for reason, noun, remedy in (
-        (Reason.CONFIRMATION_PENDING, "deletion", f"confirm it, and lose any data in the targets; {how_to_keep(facts.parent)}"),
+        (Reason.CONFIRMATION_PENDING, "deletion", f"confirm it, and lose any data in the targets; {HOW_TO_KEEP}"),
         (Reason.RECREATE_BLOCKED, "replacement", "revert the change, or confirm it, and lose any data in the targets"),
         (Reason.PRUNE_BLOCKED, "removal", "review the removals, and then confirm them or revert the change"),
     ):

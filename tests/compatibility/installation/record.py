@@ -71,7 +71,7 @@ def _rotation(api: Api, kubeconfig: Path) -> None:
 
 def _fill(api: Api, kubeconfig: Path) -> None:
     api.create(ref("v1", "Namespace", "copyhold-system")).expect(201)
-    load(api, ROOT / "deploy/manager/accounts-namespace.yaml", ROOT / "deploy/manager/roles-users.yaml")
+    load(api, *(ROOT / f"deploy/manager/{name}.yaml" for name in ("accounts-namespace", "roles-users", "role-settings")))
     with controller(api, kubeconfig, more=["--log-level=info"]):
         load(api, HERE / "manifests/cluster/platform.yaml")
         _data(api, kubeconfig)

@@ -66,7 +66,9 @@ def test_the_rotation_waits_for_its_canary_and_then_restarts_the_rest_once(upgra
 
     assert state() == [("second", 1), ("first", 0)]
     counts = dict.fromkeys(("replicas", "updatedReplicas", "readyReplicas", "availableReplicas"), 1)
-    api.merge_patch(workload(CANARY), {"status": {"observedGeneration": 2} | counts}, subresource="status").expect(200)
+    conditions = [{"type": each, "status": "True", "reason": "NewReplicaSetAvailable"} for each in ("Available", "Progressing")]
+    status = counts | {"observedGeneration": 2, "conditions": conditions}
+    api.merge_patch(workload(CANARY), {"status": status}, subresource="status").expect(200)
     for minutes in (1, 2, 3):
         upgraded.at(0, minutes)
     eventually(lambda: state() == [("second", 1), ("second", 1)] and is_ready(api, ROTATION))

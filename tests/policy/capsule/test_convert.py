@@ -52,7 +52,9 @@ def places(messages: list[str]) -> list[str]:
 def test_settings_become_the_policy_of_blocks_without_one(spec: Manifest, policy: Manifest) -> None:
     own = {"condition": "object == null"}
     result = converted(RAW | {"generators": [{"template": "a"}]}, RAW | {"policy": own}, RAW | {"policy": {}}, **spec)
-    assert [group.get("policy") for group in result.manifest["spec"]["resources"]] == [policy, policy, own, None]
+    prunes = {"disposable": True}
+    expected = policy if "deletion" in policy else policy | prunes
+    assert [group["policy"] for group in result.manifest["spec"]["resources"]] == [expected, expected, own | prunes, prunes]
     assert (result.errors, places(result.warnings)) == ([], [] if policy["protect"] else ["spec.settings.adopt"])
 
 
@@ -66,7 +68,7 @@ def test_fields_with_the_same_meaning_are_kept() -> None:
     }
     spec["serviceAccount"] = {"namespace": "own", "name": "own"}
     shared = {"namespaceSelector": SELECTOR, "context": {"resources": [SOURCE | {"index": "a", "optional": False}]}}
-    shared |= {"additionalMetadata": {"labels": {"a": ""}}, "policy": {"force": True}}
+    shared |= {"additionalMetadata": {"labels": {"a": ""}}, "policy": {"force": True, "deletion": "Orphan"}}
     generator = {"template": "{{ .a }}", "missingKey": "error"}
     result = converted(shared | RAW | {"namespacedItems": [SOURCE], "generators": [generator]}, **spec)
     groups = [shared | {"namespacedItems": [SOURCE], "targets": RAW["rawItems"]}, shared | generator | {"engine": "gotemplate"}]

@@ -44,8 +44,8 @@ def rule(*groups):
 
 def library(*groups):
     """An owner of the library confirms data only for `confirmDeletion`."""
-    kind = replace(parent().kind, library=True)
-    return ConfirmSettings(parent(kind=kind, spec={"resources": list(groups)}))
+    owner = parent(spec={"resources": list(groups)})
+    return ConfirmSettings(replace(owner, kind=replace(owner.kind, library=True)))
 
 
 @pytest.mark.parametrize(

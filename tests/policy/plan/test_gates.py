@@ -10,7 +10,7 @@ from apis.reasons import Reason
 from policy.plan.order import Plan
 from policy.removal.evidence import Evidence
 from policy.removal.gates import GATES, judge
-from tests.support.build import OWNER, record
+from tests.support.build import OWNER, policy, record
 from tests.support.evidence import evidence
 from tests.support.policy.data import CLAIM, SPACE, removal
 
@@ -31,7 +31,7 @@ def test_no_evidence_has_a_default():
     ("unread", "recorded"),
     [
         ("claims", record()),
-        ("contents", record(SPACE)),
+        ("contents", record(SPACE, policy=policy(disposable=True))),
         ("references", record()),
         ("in_deletable_container", record(CLAIM).orphaning()),
     ],

@@ -13,7 +13,7 @@ from policy.plan.order import Plan
 from policy.record_index import RecordIndex
 from policy.removal.budget import LimitedPlan, Pruned, interrupted_removals, limit, within_budget
 from tests.support import pruning
-from tests.support.build import OWNER, hold, item, live, parent, record, want
+from tests.support.build import OWNER, hold, item, live, parent, policy, record, want
 
 NOW = 1_700_000_000.0
 
@@ -132,3 +132,17 @@ def test_without_the_annotation_only_a_permit_removes_most_of_its_targets(kind: 
 def test_the_data_that_teams_withdraw_blocks_no_other_removal(of_teams: int, others: int, removed: int) -> None:
     data = inventory(of_teams, "data", generated=True, change=PendingChange(1, follows=True))
     assert len(limited(data | inventory(others)).plan.removals) == removed
+
+
+@pytest.mark.parametrize(
+    ("fields", "has_left", "blocked"),
+    [
+        pytest.param({"people": "alice"}, False, False, id="people"),
+        pytest.param({"people": "alice"}, True, True, id="a deselected namespace"),
+        pytest.param({"people": "none"}, False, True, id="only ServiceAccounts"),
+        pytest.param({"people": "alice", "policy": policy(deletion="Orphan")}, False, True, id="orphans"),
+        pytest.param({"people": "alice", "reason": Reason.PRUNE_BLOCKED}, False, True, id="blocked before"),
+    ],
+)
+def test_the_bindings_of_people_count_only_in_a_deselected_namespace(fields, has_left, blocked):
+    assert len(limited(inventory(24, **fields), has_left=lambda _record: has_left).plan.removals) == (0 if blocked else 24)

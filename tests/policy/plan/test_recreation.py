@@ -56,7 +56,7 @@ def test_the_new_object_must_fit_in_place_of_the_old_one(old, new, name, used, l
 @pytest.mark.parametrize(("desired", "recorded"), [(want(confirm_deletion=True), record()), (want(), record(generated=True))])
 def test_a_protected_or_generated_config_map_is_not_recreated_without_a_confirmation(desired, recorded):
     with pytest.raises(Invalid, match="needs a confirmation"):
-        check_confirmed(decide(item(desired, live(hold()), recorded), OWNER), Rejected("", frozenset({"data"})), None)
+        check_confirmed(decide(item(desired, live(hold()), recorded), OWNER), OWNER, Rejected("", frozenset({"data"})), None)
 
 
 def test_a_container_is_not_recreated_while_its_contents_must_stay():

@@ -245,7 +245,7 @@ def test_a_target_with_a_desired_or_recorded_orphan_is_not_recreated(desired, re
     assert may_recreate(decide(item(target, live(hold()), before), owner), owner) == (Deletion.ORPHAN not in (desired, recorded))
 
 
-VOLUME = want("data", kind="PersistentVolumeClaim")
+VOLUME = want("data", kind="PersistentVolumeClaim", disposable=True)
 LONG_OFFERED = PendingChange(5, transfer_since="2000-01-01T00:00:00Z")
 
 

@@ -13,7 +13,6 @@ from tests.scenario.removal.manifests import (
     ORPHAN,
     REFUSED,
     binding,
-    claim,
     confirm,
     distribute,
     exists,
@@ -126,16 +125,33 @@ def test_access_that_waits_for_its_parent_is_reported(stage, edit, template, tex
 
 @pytest.mark.e2e(but="dependency")
 @pytest.mark.parametrize("spec", [BLOCKED, {}], ids=["dependency", "alone"])
-def test_access_waits_for_the_budget(stage, monkeypatch, spec):
+def test_the_budget_does_not_keep_the_access_of_leavers(stage, monkeypatch, spec):
     monkeypatch.setattr("policy.removal.budget.FLOOR", 1)
     stage.manager(patience=0.01)
-    parent, space = distribute(stage, group(binding("alice"), claim(), OTHER))
+    robots = [binding("robot", name=name) for name in ("first", "second")]
+    parent, *spaces = distribute(stage, group(binding("alice"), *robots), count=2)
     stage.edit(parent, resources=[group(OTHER)], **spec)
+    for space in spaces:
+        stage.gone(binding(namespace=space))
+    stage.edit(parent, dependsOn=None)
+    reports(stage, parent, "PruneBlocked", "4 of")
+    assert [subjects(stage, space, "first") for space in spaces] == [["robot"], ["robot"]]
+
+
+@pytest.mark.e2e
+def test_the_budget_keeps_access_only_while_its_namespace_is_deselected(stage, monkeypatch):
+    monkeypatch.setattr("policy.removal.budget.FLOOR", 1)
+    stage.manager(patience=0.01)
+    parent, *spaces = distribute(stage, group(binding("alice"), OTHER), count=2)
+    stage.edit(parent, resources=[group(binding("alice"), OTHER, namespaceNames={"include": ["typo"]})])
     reports(stage, parent, "RevocationPending", "the delete budget")
-    assert subjects(stage, space) == ["alice"]
-    confirm(stage, parent)
-    stage.gone(binding(namespace=space))
-    stage.ready(stage.edit(parent, dependsOn=None))
+    assert [subjects(stage, space) for space in spaces] == [["alice"], ["alice"]]
+
+    stage.edit(parent, resources=[group(OTHER)])  # alice has left meanwhile
+    eventually(lambda: [subjects(stage, space) for space in spaces] == [[], []])
+    confirm(stage, parent, "2 of")
+    stage.gone(binding(namespace=spaces[0]))
+    stage.ready(parent)
 
 
 @pytest.mark.e2e
