@@ -12,6 +12,7 @@ spec:
   resources:
   - policy:
       protect: true
+      disposable: true
     targets:
     - apiVersion: v1
       kind: ConfigMap
@@ -21,6 +22,7 @@ spec:
         place: '{{ tenant.metadata.name }}/{{ namespace.metadata.name }}'
   - policy:
       protect: true
+      disposable: true
     engine: gotemplate
     missingKey: zero
     template: |

@@ -14,9 +14,9 @@ from tests.support.build import OWNER, item, parent, record, want
 from tests.support.pruning import BINDING, MAP, NOW, Scene, Targets
 from tests.support.stage import group
 
-SPACE = want("solar-dev", kind="Namespace", namespace="")
-DATABASE = want("orders", kind="Database", api="example.com/v1")
-CRD = want("databases.example.com", kind="CustomResourceDefinition", namespace="", api="apiextensions.k8s.io/v1")
+SPACE = want("solar-dev", kind="Namespace", namespace="", disposable=True)
+DATABASE = want("orders", kind="Database", api="example.com/v1", disposable=True)
+CRD = want("databases.example.com", kind="CustomResourceDefinition", namespace="", api="apiextensions.k8s.io/v1", disposable=True)
 BROKEN = Invalid(Reason.INVALID, "the template is broken")
 
 

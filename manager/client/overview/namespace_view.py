@@ -15,7 +15,7 @@ from manager.kube.resources import CAPSULE_TENANTS, NAMESPACES
 from manager.reconcile.storage.inventory import Inventory
 from policy.findings.coverage import Coverage, coverage, coverages, in_order
 from policy.findings.places import namespaces_of
-from policy.platforms import NO_PRESET
+from policy.platforms import NO_PRESET, Preset
 from policy.tenancy import Tenancy, TenantSource, reserved_namespaces
 from policy.tenancy_index import TenancyIndex, tenant_selector
 
@@ -67,15 +67,19 @@ async def read_namespace(reader: ClusterReader, name: str) -> NamespaceView:
 
     home, settings = await known_settings(reader)
     note = "" if settings else "the controller's settings are unknown, so the defaults of --tenants and --platform are assumed"
-    source = settings.get("tenants", TenantSource.COPYHOLD)
+    world = await read_tenancy(reader, namespaces, settings.get("tenants", TenantSource.COPYHOLD), settings.get("platform", NO_PRESET))
+    return NamespaceView(name, world, reserved_namespaces(home, world), note=note)
+
+
+async def read_tenancy(reader: ClusterReader, namespaces: Iterable[Manifest], source: TenantSource, preset: Preset) -> Tenancy:
+    """The tenancy of these namespaces. Raises Unavailable."""
     tenants, unknown = await _tenants(reader, source)
-    index = TenancyIndex(source, settings.get("platform", NO_PRESET).reserved_namespaces)
+    index = TenancyIndex(source, preset.reserved_namespaces)
     for tenant in tenants:
         index.put_tenant(tenant["metadata"]["name"], tenant, tenant_selector(tenant, source))
     for namespace in namespaces:
         index.put_namespace(namespace["metadata"]["name"], namespace)
-    world = index.snapshot(unknown)
-    return NamespaceView(name, world, reserved_namespaces(home, world), note=note)
+    return index.snapshot(unknown)
 
 
 async def _namespaces(reader: ClusterReader, name: str) -> Sequence[Manifest]:

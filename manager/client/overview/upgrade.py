@@ -12,11 +12,14 @@ from manager.client.overview.subjects import Source
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.kube.published_settings import controller_namespace, read_binding, read_settings
-from manager.kube.resources import RBAC_RESOURCES
+from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
 from manager.reconcile.storage.inventory import Inventory
 from policy.apply.field_managers import ARGO_CD, deploying_tool
 from policy.findings.before_upgrade import Installation
 from policy.published_settings import combine
+from policy.platforms import NO_PRESET, UNSET
+from manager.kube.platform import with_platform
+from manager.client.overview.namespace_view import read_tenancy
 from policy.settings import assumed_settings
 from policy.upgrade.roles import EARLIER_OUTPUT
 from policy.upgrade.settings import confirms_data, needs_upgrade
@@ -37,22 +40,22 @@ class UpgradeObjects:
     bindings: Visible
     applications: Visible
     installed: Installation | None = None
-    has_all_records: bool = True
+    is_fully_read: bool = True
 
     @property
     def is_complete(self) -> bool:
         """Whether no list was refused."""
-        return self.bindings.is_complete and self.applications.is_complete and self.has_all_records
+        return self.bindings.is_complete and self.applications.is_complete and self.is_fully_read
 
 
 async def read_upgrade_objects(cluster: ApiCluster, sources: Sequence[Source]) -> UpgradeObjects:
     """The objects that can concern these sources."""
-    installed, has_all_records = await _installation(cluster, [each for source in sources for each in source.subjects])
-    return UpgradeObjects(await _bindings(cluster, sources), await _applications(cluster, sources), installed, has_all_records)
+    installed, is_fully_read = await _installation(cluster, [each for source in sources for each in source.subjects])
+    return UpgradeObjects(await _bindings(cluster, sources), await _applications(cluster, sources), installed, is_fully_read)
 
 
 async def _installation(cluster: ApiCluster, subjects: Sequence[Parent]) -> tuple[Installation | None, bool]:
-    """The installation if it needs an upgrade to this command's version, and whether all of its inventories could be read."""
+    """The installation if it needs an upgrade to this command's version, and whether the user may read all that its check needs."""
     try:
         namespace = controller_namespace(await read_binding(cluster))
         outdated = [each for each in await read_settings(cluster, namespace) if needs_upgrade(each.version)]
@@ -61,13 +64,18 @@ async def _installation(cluster: ApiCluster, subjects: Sequence[Parent]) -> tupl
     if not outdated:
         return None, True
     settings = assumed_settings().with_flags(namespace=namespace, **combine(outdated).values)
-    installed = Installation(settings.accounts, all(confirms_data(each.model_extra) for each in outdated))
+    if settings.platform == NO_PRESET:  # the published value does not tell `none` from an unset one
+        settings = replace(settings, platform=UNSET)
+    namespaces = await _list(cluster, NAMESPACES, metadata=True)
+    preset = (await with_platform(cluster, settings)).platform if namespaces.is_complete else NO_PRESET
+    world = await read_tenancy(cluster, namespaces.objects, settings.tenants, preset)
+    installed = Installation(settings.accounts, all(confirms_data(each.model_extra) for each in outdated), preset, world)
     wanted = list(filter(installed.needs_records, subjects))
     records = {}
     for parent in wanted:
         with suppress(Forbidden, Gone, Blocked):  # the report says that the check is incomplete
             records[parent.uid] = list((await Inventory.load(cluster, parent)).records.values())
-    return replace(installed, records=records), len(records) == len(wanted)
+    return replace(installed, records=records), len(records) == len(wanted) and namespaces.is_complete and not world.unknown
 
 
 async def _bindings(cluster: ApiCluster, sources: Sequence[Source]) -> Visible:

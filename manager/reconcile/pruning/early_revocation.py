@@ -215,14 +215,7 @@ async def _revoke_for_next_spec(ctx: ReconcileContext, state: ParentState, inter
     if not interruption.is_due():  # the steps could still apply the previous subjects
         return False
 
-    now = ctx.clock.now().timestamp()
-    next_state.drop_expired_removals(now)
-    before = sum(entry.count for entry in next_state.pruned)
-    try:
-        await revoke_early_without_saving(ctx, next_state)
-    finally:
-        # The two states do not share `pruned`, and the delete budget must count these removals too.
-        state.count_pruned(max(sum(entry.count for entry in next_state.pruned) - before, 0), now)
+    await revoke_early_without_saving(ctx, next_state)
     return True
 
 

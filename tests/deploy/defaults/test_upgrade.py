@@ -95,6 +95,8 @@ def test_parents_keep_their_targets_and_go_on(realserver, helm, release, tmp_pat
                 eventually(lambda: waits_for_confirmation(site, parent))
         before = [api.get(each).expect(200).body["metadata"] for each in (copy, data)]
 
+        listed = site.copyhold("status", code=4)  # the controller is stopped
+        assert ("impersonate ServiceAccount platform/baseline" in " ".join(listed.split())) != is_production, listed
         upgrade(site, helm, way)
         with installed_controller(own.access, api, tmp_path / "new"):
             allowed = [may(api, MANAGER, "impersonate", "serviceaccounts", namespace=at, name=name) for at, name in ACCOUNTS]

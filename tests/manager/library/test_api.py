@@ -56,8 +56,8 @@ def test_the_api_loads_no_cli_web_server_or_embedded_cluster() -> None:
 
 
 def test_a_policy_has_the_fields_and_defaults_of_the_crd() -> None:
-    """A new field of the CRD must be added to the library, except for rollouts and restarts, which need the controller."""
-    assert dataclasses.asdict(copyhold.Policy()) == ResourcePolicy().model_dump(exclude={"rollout", "restart"})
+    """A new field of the CRD must be added to the library, except those for the controller's rollouts, restarts and data."""
+    assert dataclasses.asdict(copyhold.Policy()) == ResourcePolicy().model_dump(exclude={"rollout", "restart", "disposable"})
 
 
 @pytest.mark.parametrize(

@@ -135,13 +135,13 @@ async def test_a_deleted_parent_revokes_without_a_delay_or_a_budget(cordoned):
 
 
 @pytest.mark.parametrize("run", [queued, blocked])
-async def test_the_delete_budget_counts_the_other_removals_too(run):
+async def test_the_delete_budget_does_not_delay_the_binding_of_a_person(run):
     scene = Reconciling()
     await scene.start(BOB, SETTINGS, config_map("old"))
     scene.current.count_pruned(FLOOR - 1, NOW.timestamp())
     scene.edit(SETTINGS)
     await run(scene)
-    assert scene.cluster.sent == []
+    assert (scene.access(), [verb for verb, *_ in scene.cluster.sent]) == (set(), ["delete"])
 
 
 @EDITS
@@ -217,12 +217,10 @@ async def test_an_edit_that_withdraws_access_interrupts_a_slow_reconcile(targets
     scene = Reconciling()
     await scene.start(BOTH, SETTINGS)
     scene.current.was_interrupted = was_interrupted
-    scene.current.pruned = (Pruned(NOW.timestamp() - WINDOW, 5), Pruned(NOW.timestamp(), 2))
     interruption = Interruption(scene.ctx.scheduler, scene.current)
     scene.edit(*targets, SETTINGS, running=True)
     await slow(scene, interruption)
     assert (scene.access(), interruption.is_due()) == (staying, True)
-    assert scene.current.pruned == (Pruned(NOW.timestamp(), 2 if staying else 3),)
 
 
 async def test_another_edit_does_not_interrupt_two_reconciles_in_a_row():

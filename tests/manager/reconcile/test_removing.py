@@ -232,10 +232,6 @@ async def test_recreate_deletes_data_only_after_its_own_confirmation(scene, chan
     assert await recreate(scene, claim, change=PendingChange(confirmed=Reason.RECREATE_BLOCKED))
 
 
-async def test_a_stateful_set_that_keeps_its_claims_is_recreated_without_a_confirmation(scene):
-    assert await recreate(scene, want(kind="StatefulSet", api="apps/v1", recreate=True))
-
-
 @pytest.mark.parametrize("action", [orphan, release])
 async def test_the_label_of_an_orphan_is_added_to_its_other_labels(scene, action):
     planned = scene.add_target(MAP, parent())

@@ -23,10 +23,10 @@ def scene(monkeypatch):
     return RemovalScene(monkeypatch)
 
 
-async def resolve(scene, old, new, problem=IMMUTABLE, **guard):
+async def resolve(scene, old, new, problem=IMMUTABLE, owner=TITLED, **guard):
     target = item(new, observe(scene.add_target(old, parent())), record(old))
     decision = Decision(target, Verb.APPLY, Reason.CHANGED, created=True)
-    return await _resolve_rejection(scene.cluster, TITLED, decision, problem, RecreateGuard(**guard))
+    return await _resolve_rejection(scene.cluster, owner, decision, problem, RecreateGuard(**guard))
 
 
 async def test_the_parent_takes_a_rejected_default_so_that_its_next_apply_removes_it(scene):
@@ -57,6 +57,11 @@ async def test_a_stateful_set_is_recreated_only_after_a_confirmation(scene, was_
     with pytest.raises(Invalid, match="needs a confirmation"):
         await resolve(scene, old, new)
     assert scene.read(old)
+
+
+async def test_the_library_recreates_a_stateful_set_that_keeps_its_claims_without_a_confirmation(scene):
+    target = want(kind="StatefulSet", api="apps/v1", recreate=True)
+    assert (await resolve(scene, target, target, owner=replace(TITLED, manager="copyhold.dev/example.com/store/" + ME))).verb == Verb.CREATE
 
 
 async def test_disposable_data_is_recreated_without_a_confirmation(scene):
