@@ -1,29 +1,29 @@
 """The findings for what an upgrade to the command's version would stop or change."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
+from typing import NamedTuple
 
 from apis.intent import Deletion, Family, Group, Identity, KeyRef
 from apis.kind import Parent
 from apis.meta import Manifest, text_at
+from apis.problems import Invalid, Problem
 from apis.record import Record
+from apis.stakater.v2template import Mode
 from apis.values import value_class
-from policy.account import Accounts, account_field, own_account
+from policy.account import Accounts, own_account
 from policy.defaults import IMPERSONATION
 from policy.findings.finding import Finding, Places, Urgency, kubectl
 from policy.kube.contents import has_data
-from policy.plan.messages.failures import some
-from typing import NamedTuple
-from apis.problems import Invalid, Problem
-from apis.stakater.v2template import Mode
 from policy.permits.phases.schedule import is_finished
+from policy.plan.messages.failures import some
 from policy.platforms import Preset
+from policy.rbac.generated import has_roles
 from policy.removal.reserved import Reservations
 from policy.stakater.plain_values import refusal, unchecked_parameters
 from policy.stakater.v2sources import check_same_tenant
 from policy.stakater.v2targets import check_confined
 from policy.tenancy import Tenancy, labels_of
-from policy.rbac.generated import has_roles
 
 REASON = "BeforeUpgrade"
 

@@ -101,4 +101,4 @@ def record(archive: Path, fill: Callable[[Api, Path], None], *server: str, sourc
 
 def record_data(archive: Path) -> None:
     """Write the archive with the code of this checkout."""
-    record(archive, _fill, "manager.cli", "up", "--load", str(HERE / "manifests"), *OPTIONS)
+    record(archive, _fill, "manager.cli", "up", "--load", str(HERE / "manifests"), *OPTIONS, "--may-impersonate=*/*")

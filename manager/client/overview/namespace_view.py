@@ -67,7 +67,9 @@ async def read_namespace(reader: ClusterReader, name: str) -> NamespaceView:
 
     home, settings = await known_settings(reader)
     note = "" if settings else "the controller's settings are unknown, so the defaults of --tenants and --platform are assumed"
-    world = await read_tenancy(reader, namespaces, settings.get("tenants", TenantSource.COPYHOLD), settings.get("platform", NO_PRESET))
+    world = await read_tenancy(
+        reader, namespaces, settings.get("tenants", TenantSource.COPYHOLD), settings.get("platform", NO_PRESET)
+    )
     return NamespaceView(name, world, reserved_namespaces(home, world), note=note)
 
 

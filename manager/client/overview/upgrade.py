@@ -8,18 +8,18 @@ from apis.kind import Parent
 from apis.meta import Manifest
 from apis.problems import Blocked, Forbidden, Gone, Invalid
 from apis.values import value_class
+from manager.client.overview.namespace_view import read_tenancy
 from manager.client.overview.subjects import Source
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
+from manager.kube.platform import with_platform
 from manager.kube.published_settings import controller_namespace, read_binding, read_settings
 from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
 from manager.reconcile.storage.inventory import Inventory
 from policy.apply.field_managers import ARGO_CD, deploying_tool
 from policy.findings.before_upgrade import Installation
-from policy.published_settings import combine
 from policy.platforms import NO_PRESET, UNSET
-from manager.kube.platform import with_platform
-from manager.client.overview.namespace_view import read_tenancy
+from policy.published_settings import combine
 from policy.settings import assumed_settings
 from policy.upgrade.roles import EARLIER_OUTPUT
 from policy.upgrade.settings import confirms_data, needs_upgrade
@@ -55,7 +55,7 @@ async def read_upgrade_objects(cluster: ApiCluster, sources: Sequence[Source]) -
 
 
 async def _installation(cluster: ApiCluster, subjects: Sequence[Parent]) -> tuple[Installation | None, bool]:
-    """The installation if it needs an upgrade to this command's version, and whether the user may read all that its check needs."""
+    """The installation if it is older than this command, and whether the user may read all that its check needs."""
     try:
         namespace = controller_namespace(await read_binding(cluster))
         outdated = [each for each in await read_settings(cluster, namespace) if needs_upgrade(each.version)]

@@ -71,7 +71,7 @@ def _rotation(api: Api, kubeconfig: Path) -> None:
 
 def _fill(api: Api, kubeconfig: Path) -> None:
     api.create(ref("v1", "Namespace", "copyhold-system")).expect(201)
-    load(api, *(ROOT / f"deploy/manager/{name}.yaml" for name in ("accounts-namespace", "roles-users", "role-settings")))
+    load(api, *(ROOT / f"deploy/{name}.yaml" for name in ("accounts-namespace", "manager/roles-users", "manager/role-settings")))
     with controller(api, kubeconfig, more=["--log-level=info"]):
         load(api, HERE / "manifests/cluster/platform.yaml")
         _data(api, kubeconfig)

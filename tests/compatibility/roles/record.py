@@ -46,4 +46,4 @@ def _fill(api: Api, kubeconfig: Path) -> None:
 
 def record_roles(archive: Path) -> None:
     """Write the archive with the code of this checkout."""
-    record(archive, _fill, "manager.cli", "up")
+    record(archive, _fill, "manager.cli", "up", "--may-impersonate=*/*")

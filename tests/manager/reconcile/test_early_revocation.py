@@ -15,7 +15,7 @@ from manager.reconcile.pruning import early_revocation
 from manager.reconcile.pruning.early_revocation import revoke_early_without_saving, revoking_if_slow
 from manager.transport.client import REVOKING
 from policy.plan.decision import Decision, Item, Verb
-from policy.removal.budget import FLOOR, WINDOW, Pruned
+from policy.removal.budget import FLOOR
 from policy.settings import ControllerSettings
 from policy.tenancy import tenancy
 from tests.support.build import ME, OTHER, parent, record

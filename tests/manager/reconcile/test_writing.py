@@ -61,7 +61,9 @@ async def test_a_stateful_set_is_recreated_only_after_a_confirmation(scene, was_
 
 async def test_the_library_recreates_a_stateful_set_that_keeps_its_claims_without_a_confirmation(scene):
     target = want(kind="StatefulSet", api="apps/v1", recreate=True)
-    assert (await resolve(scene, target, target, owner=replace(TITLED, manager="copyhold.dev/example.com/store/" + ME))).verb == Verb.CREATE
+    assert (
+        await resolve(scene, target, target, owner=replace(TITLED, manager="copyhold.dev/example.com/store/" + ME))
+    ).verb == Verb.CREATE
 
 
 async def test_disposable_data_is_recreated_without_a_confirmation(scene):
