@@ -149,7 +149,7 @@ class Keeper:
                 return await self._lane.run(after_rotation, stored, new, await own.among(new.objects), self.kept, own.namespace)
             case BasisChange.EDIT:
                 new = await self._render(source, basis, own)
-                live = await own.among(new.objects + stored.objects)
+                live = await own.among(new.objects + stored.objects) + own.released_secrets()
                 return await self._lane.run(edit_or_wait, stored, new, live, self.kept, own.namespace)
             case _:
                 return await self._lane.run(after_context_change, stored, await self._render(source, basis, own), own.namespace)

@@ -84,6 +84,13 @@ class OwnObjects:
         found = await gathered(self.find(key) for key in self.records if key in keys or key[:2] in kinds)
         return tuple(RenderedObject(manifest) for manifest in found if manifest is not None)
 
+    def released_secrets(self) -> Objects:
+        """The stored Secrets that stand in for deleted ones. A v2 instance drops such a record before it repairs the Secret."""
+        if not self._inputs.parent.status.get("firstAppliedAt"):
+            return ()
+        secrets = (item for item in self.stored if item.fields and is_secret(item.manifest) and not self.has(item))
+        return tuple(RenderedObject(normalise(item.manifest)) for item in secrets)
+
     async def secrets_among(self, targets: Objects) -> Objects:
         """The Secrets among these recorded targets, with the keys that they must keep."""
         secrets = []

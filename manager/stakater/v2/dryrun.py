@@ -42,7 +42,7 @@ async def dry_run(ctx: ReconcileContext, plan: Plan, proposal: Proposal) -> DryR
     refused = [
         (f"{unit_problem.source}: {unit_problem.problem}", unit_problem.problem)
         for unit_problem in proposal.problems
-        if unit_problem not in later
+        if unit_problem not in later and unit_problem.problem.reason != Reason.EDIT_WAITING  # the earlier rendering is applied
     ]
     conflicts = [decision for decision in plan.decisions if decision.verb is Verb.CONFLICT]
     refused += [(f"{each.key}: {each.reason}: {each.message}", Blocked(each.reason, each.message)) for each in conflicts]

@@ -104,7 +104,7 @@ class Database:
 
     def waits(self) -> str:
         """Wait until the instance reports that its edit waits, and return the message."""
-        eventually(lambda: "the last edit waits" in self.warning("Ready"), timeout=60)
+        eventually(lambda: "'reason': 'EditWaiting'" in str(self.stage.read(self.instance)["status"]), timeout=60)
         self.stage.managers[-1].idle()
         return self.warning("Ready")
 

@@ -72,8 +72,10 @@ def test_a_waiting_edit_can_be_reverted_or_applied_with_new_values(stage: Templa
     before = database.content()
     stage.edit(database.instance, parameters=NEW_PORT)
     database.waits()
+    uid = stage.read(database.secret)["metadata"]["uid"]
     stage.api.delete(database.secret).expect(200, 202)
-    eventually(lambda: database.content() == before)
+    stage.becomes(database.secret, lambda live: live["metadata"]["uid"] != uid)
+    assert database.content() == before
     database.set_port("5432")
     assert database.content() == before
 
