@@ -20,6 +20,7 @@ from tests.support.stakater.kept import exists
 from tests.support.template_webhook import template_webhook
 from tests.support.templates import LEGACY, OUTPUT_FINALIZER, V1, TemplateStage, labelled
 from tests.support.timeouts import BRIEF
+from tests.support.v2 import explicit
 
 EVERYTHING = [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}]
 CLAIM = ref("v1", "PersistentVolumeClaim", "data") | {
@@ -48,7 +49,9 @@ class Team:
             return stage.tenant_resource(word, self.space, group(*targets))
         if kind in ("v2", "strict"):
             mode = "strict" if kind == "strict" else "revert" if sync else "off"
-            self.templates[word] = stage.v2_template(word, self.space, yaml.safe_dump_all(targets), sync={"mode": mode})
+            self.templates[word] = stage.v2_template(
+                word, stage.home, yaml.safe_dump_all(targets), sync={"mode": mode}, targetNamespaces=explicit(self.space)
+            )
             return stage.v2_instance(word, self.templates[word], self.space)
         self.templates[word] = stage.template(word, *targets, group=LEGACY if kind == "legacy" else V1)
         if kind == "cluster":

@@ -5,6 +5,7 @@ import pytest
 from tests.support.api import eventually
 from tests.support.stage import config_map, group
 from tests.support.templates import OUTPUT_FINALIZER, labelled
+from tests.support.v2 import explicit
 
 EVERYTHING = [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}]
 SETTINGS = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings, namespace: NAMESPACE}\ndata: {b: '2'}\n"
@@ -16,7 +17,11 @@ def instance(stage, version, namespace, *, elsewhere="", mode="revert"):
         made = stage.instance("settings", stage.template("settings", config_map("settings", {"b": "2"})), namespace, sync=True)
         return made, lambda ok: stage.deployed(made) if ok else stage.failed(made)
     template = stage.v2_template(
-        "settings", namespace, SETTINGS.replace("NAMESPACE", elsewhere or namespace), sync={"mode": mode}
+        "settings",
+        stage.home,
+        SETTINGS.replace("NAMESPACE", elsewhere or namespace),
+        sync={"mode": mode},
+        targetNamespaces=explicit(namespace),
     )
     made = stage.v2_instance("settings", template, namespace)
     return made, lambda ok: stage.phase(made, "Ready" if ok else "Failed")
