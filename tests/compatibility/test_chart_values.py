@@ -10,7 +10,7 @@ from tests.compatibility.surface import schema_paths
 pytestmark = each_release("deploy.tar.xz")
 
 SCHEMA, VALUES = "deploy/chart/values.schema.json", "deploy/chart/values.yaml"
-IGNORED = {".confirmDataDeletion bool", ".leaveUnconfirmedData bool"}
+IGNORED = {".confirmDataDeletion bool", ".leaveUnconfirmedData bool", ".impersonation.limited bool"}
 """The deleted values, which the schema still accepts."""
 
 

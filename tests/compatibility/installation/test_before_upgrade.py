@@ -48,6 +48,6 @@ def test_status_names_the_parents_that_would_stop_and_the_data_that_would_wait(a
         assert found == {}
         return
     assert sorted(found) == ["kept", "outside", "unnamed"]
-    assert "Add platform/runner to the chart value impersonation.serviceAccounts" in found["outside"]
-    assert "Add solar-dev/default to" in found["unnamed"]
+    assert 'Add "platform/runner" to the chart value impersonation.serviceAccounts' in found["outside"]
+    assert 'Add "solar-dev/default" to' in found["unnamed"]
     assert "PersistentVolumeClaim solar-dev/kept, Secret solar-dev/kept" in found["kept"]

@@ -19,6 +19,7 @@ from manager.app.settings import Settings
 from manager.cli import common
 from manager.cli.commands import main
 from manager.cli.common import plain
+from policy.defaults import IMPERSONATION
 from policy.settings import FLAGS, ControllerSettings
 
 PARENT = """
@@ -190,7 +191,7 @@ def started(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
 
 def settings_with(**flags: Any) -> Settings:
     controller = {name: flags.pop(name) for name in FLAGS.intersection(flags)}
-    return Settings(ControllerSettings().with_flags(**controller), **flags)
+    return Settings(ControllerSettings().with_flags(impersonation=IMPERSONATION, **controller), **flags)
 
 
 def test_run_has_defaults_for_everything(started: list[Any], monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
