@@ -67,7 +67,7 @@ def test_unreadable_parents_are_named_and_the_others_are_planned(stage, space, t
     stage.service_account("default", space, cluster_admin=True)
     parent = stage.tenant_resource("local", space, group(config_map("plain"), config_map("old")))
     stage.ready(parent)
-    user = viewer(stage, tmp_path, rules=(reading(GROUP, "tenants"),))
+    user = viewer(stage, tmp_path, rules=(reading(GROUP, "tenants", "tenantresources"),))
     result = planned(user, parent)
     assert f"GlobalTenantResource.{GROUP}" in hiding(result)
     assert (result.code, [each.count for each in result.report.targets]) == (1, ["unchanged"] * 2)
