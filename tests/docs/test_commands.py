@@ -9,7 +9,6 @@ import click
 import pytest
 
 from manager.cli.commands import main
-from manager.client.install.uninstall import RETENTION_REMEDY
 from tests.docs.console import CLUSTER, Step, Terminal, sections, shows, steps
 from tests.docs.pages import DOCS, PAGES, ROOT, Block, blocks
 from tests.support.docs.commands import environment, follow
@@ -73,7 +72,7 @@ def test_the_commands_and_flags_in_blocks_that_do_not_run_exist() -> None:
 
 def test_no_export_of_permits_or_keys_overwrites_an_archive() -> None:
     """An archive is the only copy of deleted permits and replaced keys. The pages include the help of each command."""
-    texts = [RETENTION_REMEDY, *(page.read_text().replace("\\\n", "") for page in PAGES)]
+    texts = [page.read_text().replace("\\\n", "") for page in PAGES]
     saving = re.compile(r"(?:permit export|get configmap copyhold-permit-keys) [^`|>\n]*(>+)")
     assert {found for text in texts for found in saving.findall(text)} == {">>"}
 

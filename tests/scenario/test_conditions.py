@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from apis.meta import LEFT_BEHIND
 from tests.support.api import Api, Manifest, eventually, ref
 from tests.support.controller import RunningController
 from tests.support.ownership import hold_of, manager_of, marks, owns
@@ -373,7 +374,7 @@ def test_unparsable_marker_blocks_updates_but_not_deletion(stage: Stage) -> None
     rotating.manager.clock.forward(hours=2000)
     assert rotating.look() == edited
     stage.delete(rotating.parent)
-    assert stage.api.get(rotating.secret).status == 404
+    assert LEFT_BEHIND in stage.read(rotating.secret)["metadata"]["labels"]
 
 
 # In a TenantResource.

@@ -1,13 +1,12 @@
 """The output of `copyhold rbac` after the first day: a removal together with its parent, and namespaces that return."""
 
-import re
 from datetime import UTC, datetime
 
 import pytest
 
 from apis.copyhold.globaltenantresource import KIND
 from apis.kind import Parent
-from apis.meta import CONFIRM_PRUNE, GENERATED, Ref
+from apis.meta import GENERATED, Ref
 from policy.findings.collect import findings
 from policy.kube.timestamps import format_time
 from policy.rbac.generated import ENDS_WITH_PARENT, FINALIZER, LABELS, MANAGED_BY
@@ -127,18 +126,14 @@ def test_the_controller_knows_the_roles_of_release_0_6_0_in_a_chart(stage):
     ends(stage, stage.manager(), config_map("a", None, space), parent, *printed)
 
 
-def test_a_removed_folder_waits_for_a_confirmation_without_its_service_account(stage):
+def test_a_removed_folder_leaves_its_unconfirmed_target_without_its_service_account(stage):
     space = stage.namespace("team")
-    manager = stage.manager()
+    stage.manager()
     parent, printed = folder(stage, space, targets=[config_map("a")], policy={"confirmDeletion": True})
     for each in (*printed, parent):
         stage.api.delete(each).expect(200, 202)
-    digest = eventually(lambda: re.search(rf"{CONFIRM_PRUNE}=(\w+)", str(stage.read(parent)["status"])))[1]
-    manager.clock.forward(minutes=5)
-    stage.nudge(parent)
-    stage.api.merge_patch(parent, {"metadata": {"annotations": {CONFIRM_PRUNE: digest}}}).expect(200)
-    for each in (config_map("a", None, space), parent, *printed):
-        stage.gone(each)
+    stage.gone(parent)
+    assert "copyhold.dev/left-behind" in stage.read(config_map("a", None, space))["metadata"]["labels"]
 
 
 @pytest.mark.parametrize("tool", ["git", "kubectl"])

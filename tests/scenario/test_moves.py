@@ -2,6 +2,7 @@
 
 import pytest
 
+from apis.meta import LEFT_BEHIND
 from tests.scenario.removal.manifests import confirm
 from tests.support.api import eventually, ref
 from tests.support.edits import BINDING, MISSING, OLD, OTHER, Edits
@@ -31,7 +32,7 @@ def test_a_generated_password_moves_with_its_content(stage, how):
     after = stage.becomes(before, lambda live: old["metadata"]["uid"] not in str(live["metadata"]))
     assert (after["metadata"]["uid"], after["data"]) == (before["metadata"]["uid"], before["data"])
     stage.delete(new)
-    assert it.uid(PASSWORD) is None
+    assert LEFT_BEHIND in stage.read(before)["metadata"]["labels"]
 
 
 @pytest.mark.soak

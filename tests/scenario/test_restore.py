@@ -39,7 +39,10 @@ class Backup:
     @staticmethod
     def groups(**data: str) -> list[Manifest]:
         """The two groups, with this data for the ConfigMap."""
-        return [group(PASSWORD, policy=ONCE), group(config_map("settings", data), policy={"protect": False})]
+        return [
+            group(PASSWORD, policy=ONCE | {"disposable": True}),
+            group(config_map("settings", data), policy={"protect": False}),
+        ]
 
 
 @pytest.mark.e2e(but="False-True")

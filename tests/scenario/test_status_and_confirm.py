@@ -85,14 +85,6 @@ def test_removals_that_change_during_the_question_are_not_confirmed(stage, user,
     assert exists(stage, first)
 
 
-def test_confirm_completes_the_deletion_of_a_parent(stage, user):
-    stage.manager(patience=0)
-    parent = once(stage, "p", group(config_map("c", namespace=stage.home), policy=CONFIRM))
-    stage.api.delete(parent).expect(200, 202)
-    user.run(f"{user.finds(parent, 'PruneBlocked')['command']} --yes")
-    stage.gone(parent)
-
-
 @pytest.mark.e2e
 def test_a_script_deletes_no_data_whose_replacement_fails(stage, user):
     stage.manager(patience=0)

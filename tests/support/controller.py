@@ -296,5 +296,8 @@ def endpoint(access: Access) -> Endpoint:
 
 
 def options(default: Identity | None = None, **other: Any) -> ControllerSettings:
-    """Settings with a default ServiceAccount for cluster-scoped parents."""
-    return replace(ControllerSettings(accounts=Accounts(default=default)), **other)
+    """Settings with a default ServiceAccount for cluster-scoped parents.
+
+    A permit gets no default `keepFor`, like the stored ones of release 0.7.0. Its deletion then shows that its end is complete.
+    """
+    return replace(ControllerSettings(accounts=Accounts(default=default), permit_keep_for=""), **other)

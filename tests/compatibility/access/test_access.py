@@ -70,7 +70,8 @@ def test_an_upgrade_deletes_and_rewrites_nothing(shared):
     assert [each for each in shared.changed if not each.startswith("TargetRecord ")] == []
     (stored,) = (each for each in shared.opened.stored if each["kind"] == "TargetRecord")
     live = inventory([shared.api.get(stored).expect(200).body], "sharded")
-    assert {key: replace(record, selected=False) for key, record in live.items()} == inventory([stored], "sharded")
+    after, before = ({key: replace(each[key], selected=False) for key in each} for each in (live, inventory([stored], "sharded")))
+    assert after == before
     assert not shared.written(shared.opened.targets())
 
 

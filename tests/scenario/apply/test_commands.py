@@ -60,24 +60,22 @@ def test_a_file_is_applied_edited_and_deleted_with_its_roles(stage, admin):
     assert "does not exist" in admin.run("delete --yes", parent, code=1)
 
 
-@pytest.mark.parametrize("command", ["apply", "delete"])
-def test_a_permission_stays_while_data_waits_for_its_confirmation(stage, admin, impatient, command):
+def test_a_permission_stays_while_data_waits_for_its_confirmation(stage, admin, impatient):
     space = stage.namespace("team")
     stage.manager()
-    admin.run("apply --yes", parent_of(stage, space, CLAIM, policy={"confirmDeletion": True}))
+    admin.run("apply --yes", parent_of(stage, space, CLAIM))
     parent = parent_of(stage, space, A)
     with impatient:
-        output = admin.run(f"{command} --yes", parent, code=3)
+        output = admin.run("apply --yes", parent, code=3)
     assert "Deletions of data" in output
     assert "data" in permitted(stage)
     confirm = re.search(r"`copyhold (confirm \S+)`", output)[1]
-    assert ("run this command again" in output) == (command == "apply")
+    assert "run this command again" in output
     claim = ref("v1", CLAIM["kind"], "data", space)
     stage.api.merge_patch(claim, {"metadata": {"finalizers": None}})
     admin.run(f"{confirm} --yes")
     stage.gone(claim)
-    if command == "apply":
-        admin.run("apply --yes", parent)
+    admin.run("apply --yes", parent)
     eventually(lambda: "data" not in permitted(stage))
 
 

@@ -62,7 +62,7 @@ def test_a_deletion_that_the_files_cause_in_another_parent_is_shown(stage, admin
 def test_the_deletion_of_a_namespace_names_its_claims(stage, admin, tmp_path):
     space, unmanaged = stage.name("made"), stage.namespace("team")
     stage.manager()
-    parent = ready(stage, "spaces", unmanaged, group(ref("v1", "Namespace", space)))
+    parent = ready(stage, "spaces", unmanaged, group(ref("v1", "Namespace", space), policy={"disposable": True}))
     delete = f"delete --dry-run gtr/{stage.name('spaces')}"
     assert "PersistentVolumeClaim" not in admin.run(delete)
     for name in (space, unmanaged):

@@ -1,6 +1,5 @@
 """A team can neither use the permissions that the commands grant to the platform, nor stop these commands."""
 
-import re
 
 import pytest
 
@@ -196,13 +195,10 @@ def local_parent(stage, tmp_path, **policy):
 
 
 @pytest.mark.usefixtures("admin")
-def test_a_tenants_roles_end_in_all_namespaces_after_its_confirmation(stage, tmp_path, impatient):
+def test_a_tenants_roles_end_in_all_namespaces_although_its_targets_stay(stage, tmp_path):
     alice, parent, _, other = local_parent(stage, tmp_path, confirmDeletion=True)
     assert other in {Ref.of(each).namespace for each in generated(stage)}
-    with impatient:
-        output = alice.run("delete --yes", parent, code=3)
-    assert "run this command again" not in output
-    alice.run(re.search(r"`copyhold (confirm [^`]+)`", output)[1] + " --yes")
+    assert "its deletion is not confirmed" in " ".join(alice.run("delete --yes", parent).split())
     eventually(lambda: generated(stage) == [])
 
 

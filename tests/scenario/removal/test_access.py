@@ -304,7 +304,7 @@ def test_a_write_of_the_previous_spec_that_hangs_delays_no_revocation(stage, mon
     eventually(lambda: revoked)
     if how == "edit":
         stage.ready(parent)
-        assert [entry["count"] for entry in stage.read(parent)["status"]["pruned"]] == [1]
+        assert "pruned" not in stage.read(parent)["status"]  # the bindings of people use no budget
 
 
 @pytest.mark.e2e(but="dependency")

@@ -4,7 +4,7 @@ import pytest
 
 from apis.meta import MANAGED, ORPHANED
 from tests.scenario.removal.manifests import (
-    CONFIRM,
+    DISPOSABLE,
     ORPHAN,
     claim,
     confirm,
@@ -17,6 +17,8 @@ from tests.scenario.removal.manifests import (
 from tests.support.api import ref
 from tests.support.stage import config_map, group
 
+NOTHING = group(template="# nothing")
+
 
 @pytest.fixture
 def inside(stage):
@@ -26,7 +28,7 @@ def inside(stage):
 
 @pytest.mark.essential
 def test_a_namespace_is_orphaned_with_its_orphan_claim(stage, inside):
-    stage.delete(once(stage, "owner", group(namespace(stage)), group(inside, policy=ORPHAN)))
+    stage.delete(once(stage, "owner", group(namespace(stage), policy=DISPOSABLE), group(inside, policy=ORPHAN)))
     for target in (namespace(stage), inside):
         assert exists(stage, target)
         assert not stage.read(target)["metadata"].get("labels", {}).keys() & {MANAGED, ORPHANED}
@@ -37,7 +39,7 @@ def test_a_namespace_is_orphaned_with_its_orphan_claim(stage, inside):
 @pytest.mark.e2e(but="orphaned")
 @pytest.mark.parametrize("state", ["orphaned", "applied", "unapplied"])
 def test_a_namespace_stays_for_the_orphan_claim_of_another_parent(stage, inside, state):
-    owner = once(stage, "owner", group(namespace(stage)))
+    owner = once(stage, "owner", group(namespace(stage), policy=DISPOSABLE))
     other = once(stage, "other", group(inside, policy={} if state == "unapplied" else ORPHAN))
     if state == "orphaned":
         stage.delete(other)
@@ -53,15 +55,15 @@ def test_a_namespace_stays_for_the_orphan_claim_of_another_parent(stage, inside,
 @pytest.mark.e2e(but="confirm")
 @pytest.mark.parametrize("remedy", ["confirm", "remove", "orphan"])
 def test_a_namespace_waits_for_a_target_that_another_parent_renders(stage, inside, remedy):
-    owner = once(stage, "owner", group(namespace(stage)))
-    other = once(stage, "other", group(inside))
-    stage.api.delete(owner)
+    owner = once(stage, "owner", group(namespace(stage), policy=DISPOSABLE))
+    other = once(stage, "other", group(inside, policy=DISPOSABLE))
+    stage.edit(owner, resources=[NOTHING])
     reports(stage, owner, "Ready", f"/data of GlobalTenantResource {stage.name('other')}")
     assert exists(stage, namespace(stage))
 
     if remedy == "orphan":
-        stage.edit(owner, resources=[group(namespace(stage), policy=ORPHAN)])
-        stage.gone(owner)
+        stage.ready(stage.edit(owner, resources=[group(namespace(stage), policy=ORPHAN)]))
+        stage.delete(owner)
         assert exists(stage, namespace(stage))
         return
     if remedy == "confirm":
@@ -72,8 +74,8 @@ def test_a_namespace_waits_for_a_target_that_another_parent_renders(stage, insid
 
 
 def test_a_namespace_waits_for_the_confirmation_of_its_claim(stage, inside):
-    owner = once(stage, "owner", group(namespace(stage)), group(inside, policy=CONFIRM))
-    stage.api.delete(owner)
+    owner = once(stage, "owner", group(namespace(stage), policy=DISPOSABLE), group(inside))
+    stage.edit(owner, resources=[NOTHING])
     reports(stage, owner, "ContentsPending", "/data")
     assert exists(stage, namespace(stage))
     confirm(stage, owner)
@@ -81,7 +83,7 @@ def test_a_namespace_waits_for_the_confirmation_of_its_claim(stage, inside):
 
 
 def test_configuration_that_follows_a_namespace_does_not_keep_it(stage, inside):
-    owner = once(stage, "owner", group(namespace(stage), inside))
+    owner = once(stage, "owner", group(namespace(stage), inside, policy=DISPOSABLE))
     stage.global_resource(
         "other", group(config_map("x"), namespaceNames={"include": [stage.name("made")]}), scope="AllNamespaces"
     )
@@ -99,7 +101,7 @@ def test_a_crd_stays_for_an_object_that_was_orphaned_earlier(stage):
     crd = ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"stores.{api_group}") | {"spec": spec}
     stage.made.append(crd)
     store = ref(f"{api_group}/v1", "Store", "orders", stage.home)
-    owner = once(stage, "owner", group(crd), group(store, policy=ORPHAN))
-    stage.ready(stage.edit(owner, resources=[group(crd)]))
+    owner = once(stage, "owner", group(crd, policy=DISPOSABLE), group(store, policy=ORPHAN))
+    stage.ready(stage.edit(owner, resources=[group(crd, policy=DISPOSABLE)]))
     stage.delete(owner)
     assert exists(stage, crd)

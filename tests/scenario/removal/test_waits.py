@@ -2,7 +2,7 @@
 
 import pytest
 
-from apis.meta import MANAGED, TENANT_LABEL
+from apis.meta import LEFT_BEHIND, TENANT_LABEL
 from tests.scenario.removal.manifests import (
     CONFIRM,
     binding,
@@ -49,7 +49,7 @@ def test_a_tenant_resource_does_not_keep_its_namespace(stage):
     stage.api.delete(ref("v1", "Namespace", home))
     stage.gone(parent, timeout=60)
     assert exists(stage, claim(namespace=other))
-    assert MANAGED not in stage.read(claim(namespace=other))["metadata"].get("labels", {})
+    assert LEFT_BEHIND in stage.read(claim(namespace=other))["metadata"]["labels"]
     assert subjects(stage, other) is None
     set_finalizers(stage, config_map("slow", namespace=other))
 
@@ -94,15 +94,6 @@ def test_a_target_in_a_missing_namespace_is_retried_with_a_back_off(stage):
     eventually(lambda: manager.controller.states[parent["metadata"]["uid"]].retries.attempts.get("", 0) > 2)
     stage.namespace("late")
     stage.ready(parent)
-
-
-def test_a_missing_service_account_does_not_hide_a_confirmation(stage):
-    stage.manager(patience=0)
-    parent = once(stage, "owner", group(config_map("x", namespace=stage.home), policy=CONFIRM))
-    stage.delete(ref("v1", "ServiceAccount", stage.account.name, stage.home))
-    stage.api.delete(parent)
-    confirm(stage, parent, "leaves the target behind")
-    stage.gone(config_map("x", namespace=stage.home))
 
 
 def test_a_target_in_a_missing_namespace_reports_the_remedy(stage):
