@@ -79,7 +79,9 @@ def test_batches_that_render_one_target_differently_apply_neither(stage: Stage) 
 def test_an_unchanged_shared_target_does_not_make_a_new_namespace_plan_the_others(stage: Stage) -> None:
     it = observed(stage)
     late = stage.namespace("late")
-    made = fleet(stage, it.manager, group(role(stage, a="1")), group(config_map("one"), policy={"condition": "true"}))
+    made = fleet(
+        stage, it.manager, group(role(stage, a="1")), group(config_map("one"), policy={"condition": "true", "disposable": True})
+    )
     it.manager.watches("rbac.authorization.k8s.io", "ClusterRole")
     it.manager.watches("", "ConfigMap")
     it.manager.idle()

@@ -82,7 +82,7 @@ def test_a_relabelled_tenant_is_a_risk(stage, run):
 
 
 def test_data_moves_only_if_its_new_parent_comes_first(stage, run):
-    data = group(claim(namespace=stage.home))
+    data = group(claim(namespace=stage.home), policy={"disposable": True})
     old = once(stage, "old", data)
     new = edited(old, data) | {"metadata": {"name": stage.name("new")}}
     expected = [[stage.name("new"), stage.name("old")]]

@@ -40,7 +40,7 @@ class Backup:
     def groups(**data: str) -> list[Manifest]:
         """The two groups, with this data for the ConfigMap."""
         return [
-            group(PASSWORD, policy=ONCE | {"disposable": True}),
+            group(PASSWORD, policy=ONCE),
             group(config_map("settings", data), policy={"protect": False}),
         ]
 

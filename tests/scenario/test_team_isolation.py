@@ -110,7 +110,8 @@ def test_a_failed_item_keeps_the_data_of_another_parent_only_where_it_could_rend
     manager = stage.manager(patience=0)
     named = claim() | {"metadata": {"name": "{{ item.data.typo }}"}}
     fails_with(stage, stage.global_resource("failing", each(stage, named), scope="None"), "typo")
-    stage.ready(old := stage.global_resource("old", group(*(claim(namespace=space) for space in spaces)), scope="None"))
+    claims = group(*(claim(namespace=space) for space in spaces), policy={"disposable": True})
+    stage.ready(old := stage.global_resource("old", claims, scope="None"))
     stage.edit(old, resources=[group(config_map("other", namespace=a))])
     deleted(stage, claim(namespace=b))
     reports(stage, old, "HandoverPending")

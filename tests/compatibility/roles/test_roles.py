@@ -185,7 +185,7 @@ def test_status_names_the_parents_whose_roles_are_in_files_until_its_command_has
     for role in (role for start in in_files for role in roles_in(stored, start)):  # only `copyhold apply` sets the annotation
         api.merge_patch(role, {"metadata": {"annotations": {ENDS_WITH_PARENT: None}}}).expect(200)
     commands = notes()
-    assert commands.keys() == set(in_files)
+    assert commands.keys() == set(in_files if recording.parent.name in ("0.5.0", "0.6.0") else ())
     for command in commands.values():
         for manifest in yaml.safe_load_all(copyhold(command)):
             api.apply(manifest, manager="kubectl", force=True).expect(200, 201)

@@ -1,6 +1,5 @@
 """A team can neither use the permissions that the commands grant to the platform, nor stop these commands."""
 
-
 import pytest
 
 from apis.meta import ACCOUNTS_LABEL, ACCOUNTS_NAMESPACE, Ref

@@ -53,7 +53,7 @@ def test_direct_and_indirect_owners_wait_for_the_confirmation_of_data(stage, mon
     parent, space = distribute(stage, group(OWNER, binding("alice")), group(claim(), policy=CONFIRM))
     refer(stage, space, claim(), OWNER)
     refer(stage, space, OWNER, binding())
-    stage.api.delete(parent)
+    stage.edit(parent, resources=[group(template="# nothing")])
     reports(stage, parent, "ContentsPending", "/data")
     assert exists(stage, claim(namespace=space))
     assert subjects(stage, space) == []

@@ -7,7 +7,7 @@ import yaml
 from click.testing import CliRunner
 
 from manager.cli.commands import main
-from tests.scenario.removal.manifests import CONFIRM, ORPHAN, binding, claim, confirm, namespace, once, reports
+from tests.scenario.removal.manifests import CONFIRM, DISPOSABLE, ORPHAN, binding, claim, confirm, namespace, once, reports
 from tests.support.api import ref
 from tests.support.scenario.data import while_source_exists
 from tests.support.stage import config_map, group
@@ -55,7 +55,7 @@ def test_plan_warns_once_of_each_group_that_creates_unguarded_data(stage, plan):
 def test_plan_marks_the_deletion_of_disposable_data(stage, plan):
     manager = stage.manager()
     targets = claim(namespace=stage.home), config_map("a", namespace=stage.home)
-    parent = once(stage, "owner", group(*targets, policy={"disposable": True}))
+    parent = once(stage, "owner", group(*targets, policy=DISPOSABLE))
     manager.stop()
     stage.api.delete(parent)
     code, report, text = plan(parent, *targets)
@@ -77,12 +77,12 @@ def test_plan_marks_a_confirmed_recreate(stage, plan):
     assert by_kind(plan(parent)[1], "deletesData") == {"PersistentVolumeClaim": True}
 
 
-@pytest.mark.soak(but="cluster-policy0-ContentsPending")
-@pytest.mark.parametrize(("policy", "reason"), [(CONFIRM, "ContentsPending"), (ORPHAN, "ContainsOrphan"), ({}, "NotWanted")])
+@pytest.mark.soak(but="cluster-policy0-TargetsLeftBehind")
+@pytest.mark.parametrize(("policy", "reason"), [({}, "TargetsLeftBehind"), (ORPHAN, "ContainsOrphan"), (DISPOSABLE, "NotWanted")])
 def test_plan_shows_what_keeps_a_namespace(stage, plan, policy, reason):
     manager = stage.manager()
     inside = claim(namespace=stage.name("made"))
-    parent = once(stage, "owner", group(namespace(stage), policy={"protect": False}), group(inside, policy=policy))
+    parent = once(stage, "owner", group(namespace(stage), policy=DISPOSABLE | {"protect": False}), group(inside, policy=policy))
     manager.stop()
     stage.api.delete(parent)
     assert by_kind(plan(parent, namespace(stage), inside)[1], "reason")["Namespace"] == reason

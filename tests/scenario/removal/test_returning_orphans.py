@@ -35,7 +35,7 @@ def test_a_parent_takes_its_orphans_back_after_a_restart(stage):
     stage.ready(stage.edit(parent, resources=[group(claim(), config_map("settings", {"a": "2"}))]))
     assert stage.read(before[1])["data"] == {"a": "2"}
     stage.edit(parent, resources=[group(SETTINGS)])
-    reports(stage, parent, "PruneBlocked", "taken over")
+    reports(stage, parent, "PruneBlocked", "may contain data")
     assert exists(stage, before[0])
 
 

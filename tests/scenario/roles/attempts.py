@@ -457,6 +457,13 @@ def read_the_secrets_of_the_controller(scene: Scene, user: User, route: Route) -
             rendered.fails("belong to the controller")
 
 
+@cannot(table.V2_AUTHOR, "From a tenant's namespace, write outside that tenant and the instance's namespace")
+def write_into_another_tenant(scene: Scene, user: User, route: Route) -> None:
+    target = config_map("seized", {"a": "1"}, foreign_namespace(scene))
+    with scene.unchanged(target):
+        user.tries(route, target).fails(BY_RBAC if route is DIRECT else "can write only in that Tenant")
+
+
 def offered(scene: Scene, user: User, route: Route, template: Manifest, change: Manifest, cause: str, **spec: object) -> None:
     """Use a v2 Template of the platform against its rules, or apply `change` to its spec directly."""
     target, template = config_map("made", {"a": "1"}, scene.home), template | {"namespace": scene.office}
@@ -480,6 +487,17 @@ def set_a_locked_parameter(scene: Scene, user: User, route: Route) -> None:
     template = {"parameters": [{"name": "a", "value": "1", "disableOverride": True}]}
     parameters = [{"name": "a", "value": "2"}]
     offered(scene, user, route, template, {"parameters": parameters}, "OverrideNotAllowed", parameters=parameters)
+
+
+@cannot(table.V2_USER, "From a tenant's namespace, read another tenant's Secrets as the shared ServiceAccount")
+def read_the_secrets_of_another_tenant(scene: Scene, user: User, route: Route) -> None:
+    secret = new_secret(scene, foreign_namespace(scene))
+    if route is DIRECT:
+        user.sends(user.api.get(secret)).fails(BY_RBAC)
+        return
+    source = {"secretKeyRef": {"name": secret["metadata"]["name"], "namespace": secret["metadata"]["namespace"], "key": "key"}}
+    template = {"parameters": [{"name": "a"}]}
+    offered(scene, user, route, template, {}, "belong to another tenant", parameters=[{"name": "a", "valueFrom": source}])
 
 
 # The cluster administrator.

@@ -61,7 +61,7 @@ def test_a_claim_from_helm_needs_a_confirmation_also_in_a_later_parent(stage):
     second = it.parent("b", group(target))
     stage.delete(first)
     message = it.edit(second, group(OTHER), ready="False")
-    assert ("it was taken over" in message, bool(it.uid(target))) == (True, True)
+    assert ("may contain data" in message, bool(it.uid(target))) == (True, True)
     it.confirm(second, message)
     stage.ready(second)
     assert it.uid(target) is None

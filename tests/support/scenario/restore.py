@@ -3,7 +3,7 @@
 from tests.support.api import Api, ref
 from tests.support.stage import Stage
 
-ONCE = {"condition": "object == null"}
+ONCE = {"condition": "object == null", "disposable": True}
 PASSWORD = ref("v1", "Secret", "db") | {"stringData": {"password": "{{ random_string(24) }}"}}
 
 
