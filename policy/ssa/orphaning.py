@@ -86,7 +86,7 @@ def leaving_patch(manifest: Manifest, key: Key, manager: str, title: str, *, exi
 def locked_digest(found: Manifest) -> str:
     """A digest of the content, the labels and the annotations. It omits what Copyhold writes, and what binds a claim."""
     content = {name: value for name, value in found.items() if name not in ("metadata", "status")}
-    if found.get("kind") == "PersistentVolumeClaim":
+    if found.get("kind") == "PersistentVolumeClaim" and "spec" in content:  # a ServiceAccount without `get` has only metadata
         content["spec"] = content["spec"] | {"volumeName": None}
     keys: dict[Field, str] = {
         ("f:metadata", f"f:{place}", f"f:{key}"): value

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.deploy.values import SETS
+from tests.scenario.removal.manifests import claim
 from tests.support.api import eventually, ref
 from tests.support.deploy.access import MANAGER
 from tests.support.helm import named
@@ -24,7 +25,7 @@ def secret(name, namespace=None):
 def account_with_role(name):
     """A ServiceAccount, its role and its binding."""
     rules = [
-        {"apiGroups": ["", RBAC], "resources": ["secrets", "rolebindings"], "verbs": ["*"]},
+        {"apiGroups": ["", RBAC], "resources": ["secrets", "persistentvolumeclaims", "rolebindings"], "verbs": ["*"]},
         {"apiGroups": [RBAC], "resources": ["clusterroles"], "verbs": ["bind"]},
     ]
     subjects = [{"kind": "ServiceAccount", "name": name, "namespace": "copyhold-accounts"}]
@@ -65,6 +66,14 @@ def test_the_copy_and_the_binding_are_deleted(installation, order):
     installation.kubectl("delete --timeout=40s -f -", *files[order])
     assert not any(map(installation.exists, targets))
     assert installation.exists(secret(order, "default"))
+
+
+def test_a_claim_that_cannot_be_unlocked_does_not_keep_the_copy(installation):
+    installation.tenant("claim", "claim")
+    parent = parent_of("claim", "claim", copy_of(installation, "claim"), group(claim()))
+    installation.kubectl("delete --wait=false -f -", *created(installation, parent), parent)
+    eventually(lambda: not installation.exists(secret("claim", "claim")))
+    assert "deletionTimestamp" not in installation.api.get(claim(namespace="claim")).expect(200).body["metadata"]
 
 
 def test_data_and_adopted_shared_and_orphaned_targets_stay(installation):

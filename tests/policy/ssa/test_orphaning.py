@@ -67,3 +67,7 @@ def test_only_a_locked_object_is_left_behind_with_its_digest(protection, labels,
     found = CLAIM | {"metadata": {"uid": "u", "resourceVersion": "1", "labels": labels, "annotations": annotations}}
     stated = leaving_patch(found, key, PARENT, title, exists=lambda _uid: True)[-1]["value"][name]
     assert protection_in(stated) == (f"{LEFT}:{locked_digest(found)}" if was_locked else LEFT)
+
+
+def test_a_claim_whose_content_was_not_read_counts_as_edited_later():
+    assert locked_digest({name: CLAIM[name] for name in ("kind", "metadata")}) != locked_digest(CLAIM)
