@@ -9,7 +9,7 @@ _ANNOTATIONS_KIB = 128
 _METADATA_KIB = 128
 """Half of each limit of the API server stays free for the parents. The three add up to half of etcd's limit for an object."""
 
-_METADATA = ("labels", "finalizers", "ownerReferences", "managedFields")
+_METADATA = ("generateName", "labels", "finalizers", "ownerReferences", "managedFields")
 """The fields of the metadata that a user may write, and whose size the API server does not limit."""
 
 
