@@ -20,6 +20,12 @@ def doubtful_namespaces(subjects: Iterable[Parent], accounts: Accounts) -> set[s
     return {account.namespace for account in named} - {ACCOUNTS_NAMESPACE, *accounts.guarded}
 
 
+def is_only_for(binding: Manifest, controller_namespace: str) -> bool:
+    """Whether a binding serves no team. The chart creates one beside each ServiceAccount that the controller may impersonate."""
+    subjects = binding.get("subjects") or ()
+    return all((each["kind"], each.get("namespace")) == ("ServiceAccount", controller_namespace) for each in subjects)
+
+
 def account_findings(subjects: Iterable[Parent], bindings: RoleBindings) -> Iterator[Finding]:
     """The notes about the ServiceAccounts in the namespaces of `bindings`. The condition AccountExposed replaces a note."""
     for subject in subjects:

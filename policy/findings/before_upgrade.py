@@ -19,6 +19,7 @@ from policy.permits.phases.schedule import is_finished
 from policy.plan.messages.failures import some
 from policy.platforms import Preset
 from policy.rbac.generated import has_roles
+from policy.rbac.own_account import lacks_account, line_to_add
 from policy.removal.reserved import Reservations
 from policy.stakater.plain_values import refusal, unchecked_parameters
 from policy.stakater.v2sources import check_same_tenant
@@ -80,12 +81,27 @@ def _stopped_by_limit(subject: _Subject, installed: Installation) -> Iterator[No
     limited = replace(installed.accounts, impersonation=IMPERSONATION)
     if account is None or installed.accounts.impersonation or limited.may_impersonate(account):
         return
+    if _uses_default(subject.parent):  # the remedy of its own note does not allow `default`
+        return
     name = f"{account.namespace}/{account.name}"
     yield (
         f"it stops unless the controller may still impersonate ServiceAccount {name}.",
         f'Add "{name}" to the chart value impersonation.serviceAccounts, beside "*/copyhold-runner",'
         " or upgrade with --reuse-values, which keeps the limit off. With kustomize, follow the changelog.",
     )
+
+
+def _default_account(subject: _Subject, _installed: Installation) -> Iterator[Note]:
+    if _uses_default(parent := subject.parent):
+        yield (
+            f"it stops under the limit on impersonation, and all Pods of ServiceAccount {parent.namespace}/default keep its roles.",
+            f"Add `{line_to_add(parent)}` to its spec, and run `copyhold apply` with its file, which moves the generated roles."
+            " Move roles of your own yourself.",
+        )
+
+
+def _uses_default(parent: Parent) -> bool:
+    return bool(parent.namespace) and has_roles(parent.kind) and not parent.traits.temporary and lacks_account(parent)
 
 
 def _impersonated(parent: Parent) -> Identity | None:
@@ -166,4 +182,12 @@ def _groups(parent: Parent) -> Sequence[Group]:
         return ()
 
 
-_CHECKS = (_stopped_by_limit, _stopped_at_tenant, _namespaces_reserved, _data_waits, _annotations_lost, _parameters_refused)
+_CHECKS = (
+    _default_account,
+    _stopped_by_limit,
+    _stopped_at_tenant,
+    _namespaces_reserved,
+    _data_waits,
+    _annotations_lost,
+    _parameters_refused,
+)

@@ -9,7 +9,7 @@ from apis.intent import Identity
 from apis.kind import Parent
 from apis.meta import Manifest
 from policy.account import Accounts, exposure, impersonation_denial, line_to_allow
-from policy.findings.accounts import account_findings, doubtful_namespaces
+from policy.findings.accounts import account_findings, doubtful_namespaces, is_only_for
 from policy.rbac.generated import LABELS
 
 LIMITED = Accounts(
@@ -99,3 +99,9 @@ def test_a_service_account_is_noted_unless_no_other_subject_has_a_role_beside_it
     bindings: list[Manifest] | None, is_noted: bool
 ) -> None:
     assert len(list(account_findings(subjects("shop/copy"), {"shop": bindings}))) == 2 * is_noted
+
+
+@pytest.mark.parametrize(("homes", "is_own"), [(["copyhold-system"], True), (["copyhold-system", "shop"], False)])
+def test_the_binding_of_the_controller_serves_no_team(homes, is_own):
+    binding = {"subjects": [{"kind": "ServiceAccount", "name": "copyhold", "namespace": each} for each in homes]}
+    assert is_only_for(binding, "copyhold-system") is is_own

@@ -10,7 +10,7 @@ from manager.kube.interfaces import ClusterReader
 from manager.kube.published_settings import installed_namespace
 from manager.kube.resources import RBAC_RESOURCES
 from policy.account import Accounts, named_account
-from policy.findings.accounts import RoleBindings, doubtful_namespaces
+from policy.findings.accounts import RoleBindings, doubtful_namespaces, is_only_for
 
 
 async def read_role_bindings(reader: ClusterReader, subjects: Sequence[Parent], only: str) -> RoleBindings:
@@ -18,12 +18,14 @@ async def read_role_bindings(reader: ClusterReader, subjects: Sequence[Parent], 
     if not any(map(named_account, subjects)):
         return {}
     home = await installed_namespace(reader)
-    namespaces = doubtful_namespaces(subjects, Accounts(manager_namespace=home) if home else Accounts())
+    accounts = Accounts(manager_namespace=home) if home else Accounts()
+    namespaces = doubtful_namespaces(subjects, accounts)
 
     async def read(namespace: str) -> tuple[str, Sequence[Manifest] | None]:
         try:
-            return namespace, (await reader.list(RBAC_RESOURCES["RoleBinding"], namespace)).items
+            listing = await reader.list(RBAC_RESOURCES["RoleBinding"], namespace)
         except Forbidden:
             return namespace, None
+        return namespace, [each for each in listing.items if not is_only_for(each, accounts.manager_namespace)]
 
     return dict(await gathered(read(namespace) for namespace in sorted(namespaces) if only in ("", namespace)))

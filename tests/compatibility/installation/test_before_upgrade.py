@@ -44,10 +44,10 @@ def test_status_names_the_parents_that_would_stop_and_the_data_that_would_wait(a
         ).expect(201)
         found = notes(opened)
 
+    assert "Add `serviceAccount: {name: copyhold-runner}` to its spec" in found.pop("unnamed")
     if archive == "installation":  # the production values have the limit and the confirmations
         assert found == {}
         return
-    assert sorted(found) == ["kept", "outside", "unnamed"]
+    assert sorted(found) == ["kept", "outside"]
     assert 'Add "platform/runner" to the chart value impersonation.serviceAccounts' in found["outside"]
-    assert 'Add "solar-dev/default" to' in found["unnamed"]
     assert "PersistentVolumeClaim solar-dev/kept, Secret solar-dev/kept" in found["kept"]
