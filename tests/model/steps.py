@@ -16,7 +16,7 @@ POLICIES = {
     "force": {"force": True},
     "protect": {"protect": True},
     "fields": {"protect": True, "protection": "Fields"},
-    "once": {"condition": "object == null"},
+    "once": {"condition": "object == null", "disposable": True},  # the model of stakes has the confirmations
     "immediate": {"rollout": "Immediate"},
 }
 """The words of a policy. `default` is none of them, and has `protect: false`."""

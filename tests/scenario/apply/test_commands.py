@@ -11,6 +11,7 @@ from apis.meta import REQUEST_RECONCILE, TENANT_LABEL
 from apis.problems import Unavailable
 from manager.client.apply import checks, writes
 from tests.scenario.apply.user import User, generated, parent_of, permitted
+from tests.scenario.removal.manifests import DISPOSABLE
 from tests.support.api import eventually, ref
 from tests.support.kubectl import Kubectl
 from tests.support.lagging_watches import LaggingWatches
@@ -142,7 +143,7 @@ def test_a_tenant_needs_only_the_role_admin_in_its_namespaces(stage, admin, tmp_
     assert "a second plan follows" in alice.run(f"apply --yes -n {home}", twin)
     alice.run(f"delete tr/{stage.name('twin')} --yes -n {home}")
     assert "is Ready" in alice.run(f"reconcile tr/{stage.name('app')} -n {home}")
-    with_data = parent | {"spec": parent["spec"] | {"resources": [{"targets": [A, CLAIM]}]}}
+    with_data = parent | {"spec": parent["spec"] | {"resources": [{"targets": [A, CLAIM], "policy": DISPOSABLE}]}}
     alice.run(f"apply --yes -n {home}", with_data)
     assert f"{other}/data is deleted with its data" in alice.run(f"apply --dry-run -n {home}", parent)
     for space in (home, other):
@@ -250,7 +251,7 @@ def test_the_parent_that_receives_data_is_applied_first(stage, admin):
 
     def parents(*targets):
         return [
-            parent_of(stage, space, one) | {"metadata": {"name": stage.name(word)}}
+            parent_of(stage, space, one, policy=DISPOSABLE) | {"metadata": {"name": stage.name(word)}}
             for word, one in zip("pq", targets, strict=True)
         ]
 

@@ -37,7 +37,7 @@ def results(explain, name):
 @pytest.mark.essential
 def test_each_cause_has_its_own_waits(stage, explain):
     selector = {"matchExpressions": [{"key": "retired", "operator": "DoesNotExist"}]}
-    _, space = distribute(stage, group(claim(), namespaceSelector=selector))
+    _, space = distribute(stage, group(claim(), namespaceSelector=selector, policy={"disposable": True}))
     tenant = stage.name("solar")
     assert explain(f"pvc/{space}/data").partition("  option ")[0].splitlines()[-9:] == [
         "    removal   the object is deleted with any data in it, without a confirmation",

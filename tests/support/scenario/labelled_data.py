@@ -6,9 +6,8 @@ from tests.support.stage import group
 
 
 def selecting(stage, *values, **fields):
-    return group(
-        claim(), namespaceSelector={"matchExpressions": [{"key": stage.mark, "operator": "In", "values": list(values)}]}, **fields
-    )
+    selector = {"matchExpressions": [{"key": stage.mark, "operator": "In", "values": list(values)}]}
+    return group(claim(), namespaceSelector=selector, **{"policy": {"disposable": True}} | fields)
 
 
 def labelled(stage, space, value):
