@@ -66,12 +66,6 @@ def _person(subject: Manifest) -> Person | None:
     return Person(kind, name) if kind in _WORKLOADS and not name.startswith(_WORKLOADS[kind]) else None
 
 
-def people_in(binding: Manifest) -> set[Person]:
-    """The users and groups of a rendered binding, which may be invalid."""
-    subjects = binding.get("subjects")
-    return set(filter(None, map(_person, subjects))) if isinstance(subjects, list) else set()
-
-
 def subjects_of(found: Manifest, decision: Decision, owner: Owner) -> Subjects:
     """The subjects of a live binding, without those that other clients have added to a merged, adopted or shared one."""
     item = decision.item
@@ -183,14 +177,13 @@ def without_people(found: Manifest, people: Set[Person], owner: Owner) -> Manife
     identity = {
         name: value for name, value in found["metadata"].items() if name in ("name", "namespace", "uid", "resourceVersion")
     }
-    return owned | {"metadata": owned.get("metadata", {}) | identity, "subjects": remaining_subjects(found, people)}
+    return owned | {"metadata": owned.get("metadata", {}) | identity, "subjects": _remaining(found, people)}
 
 
 def patch_without_people(found: Manifest, people: Set[Person]) -> list[Manifest]:
     """The same as a JSON patch, which leaves the parent without the ownership of the subjects."""
-    return pinned(found, [{"op": "add", "path": "/subjects", "value": remaining_subjects(found, people)}])
+    return pinned(found, [{"op": "add", "path": "/subjects", "value": _remaining(found, people)}])
 
 
-def remaining_subjects(found: Manifest, people: Set[Person]) -> list[Manifest]:
-    """The subjects of a binding without these people."""
+def _remaining(found: Manifest, people: Set[Person]) -> list[Manifest]:
     return [subject for subject in found.get("subjects") or () if _person(subject) not in people]

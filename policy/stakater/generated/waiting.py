@@ -7,14 +7,15 @@ from apis.meta import KEEP_GENERATED, ROTATE_GENERATED, Key, Manifest, Ref, text
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.values import value_class
-from policy.kube.contents import is_binding
+from policy.kube.contents import grants_access, is_binding
 from policy.plan.messages.failures import some
-from policy.plan.subjects import Person, people_in, remaining_subjects
 from policy.ssa.masking import is_secret
 from policy.stakater.generated.changes import KeptFields, after_edit
 from policy.stakater.generated.fields import Objects, RenderedObject, changed_paths, key_of
 from policy.stakater.generated.status import MAX_NAME_LENGTH, MAX_NAMED, field_names
 from policy.stakater.generated.stored import StoredRendering
+
+_Subject = tuple[str, str, str]
 
 
 @value_class
@@ -50,25 +51,36 @@ def edit_or_wait(
 
 
 def while_waiting(stored: Objects, edit: WaitingEdit, targets: Collection[Key], namespace: str) -> Objects:
-    """The objects from before the edit, without the people whose access it withdraws.
+    """The objects from before the edit. Their roles get the edit, and their bindings lose the subjects that it withdraws.
 
     A very large rendering stores only its generated objects. The other `targets` get the edit, or they would be pruned.
     """
-    granted: dict[tuple[str, ...], set[Person]] = {}
+    granted: dict[tuple[str, ...], set[_Subject]] = {}
     for item in filter(_is_binding, edit.objects):
-        granted.setdefault(_grant(item.manifest, namespace), set()).update(people_in(item.manifest))
+        granted.setdefault(_grant(item.manifest, namespace), set()).update(_subjects(item.manifest, namespace))
 
     def narrowed(item: RenderedObject) -> RenderedObject:
-        withdrawn = people_in(item.manifest) - granted.get(_grant(item.manifest, namespace), set())
-        return (
-            replace(item, manifest=item.manifest | {"subjects": remaining_subjects(item.manifest, withdrawn)})
-            if withdrawn
-            else item
-        )
+        subjects, staying = _subjects(item.manifest, namespace), granted.get(_grant(item.manifest, namespace), set())
+        if subjects.keys() <= staying:
+            return item
+        return replace(item, manifest=item.manifest | {"subjects": [subjects[each] for each in subjects if each in staying]})
 
-    unstored = set(targets) - {key_of(item.manifest, namespace) for item in stored}
-    earlier = (narrowed(item) if _is_binding(item) else item for item in stored)
-    return (*earlier, *(item for item in edit.objects if key_of(item.manifest, namespace) in unstored))
+    earlier = [narrowed(item) if _is_binding(item) else item for item in stored if not _is_role(item)]
+    edited = set(targets) - {key_of(item.manifest, namespace) for item in earlier}
+    return (*earlier, *(item for item in edit.objects if key_of(item.manifest, namespace) in edited))
+
+
+def _subjects(binding: Manifest, namespace: str) -> dict[_Subject, Manifest]:
+    """The subjects of a rendered binding, which may be invalid."""
+    listed, home = binding.get("subjects"), key_of(binding, namespace).namespace
+    return {
+        (text_at(each, "kind"), text_at(each, "namespace") or home, text_at(each, "name")): each
+        for each in (listed if isinstance(listed, list) else ())
+    }
+
+
+def _is_role(item: RenderedObject) -> bool:
+    return grants_access(Ref.of(item.manifest).key) and not _is_binding(item)
 
 
 def _is_binding(item: RenderedObject) -> bool:

@@ -62,15 +62,30 @@ def binding(*subjects, name="team", role="edit"):
     ("edited", "applied"),
     [
         pytest.param([binding("alice", "carol", ROBOT)], binding("alice", ROBOT), id="one leaves and one joins"),
-        pytest.param([], binding(ROBOT), id="the binding is removed"),
-        pytest.param([binding("alice", "bob", role="view")], binding(ROBOT), id="another role"),
-        pytest.param([binding("alice", "bob", name="other")], binding("alice", "bob", ROBOT), id="another name"),
+        pytest.param([], binding(), id="the binding is removed"),
+        pytest.param([binding("alice", "bob", role="view")], binding(), id="another role"),
+        pytest.param([binding("alice", "bob")], binding("alice", "bob"), id="a ServiceAccount leaves"),
+        pytest.param([binding("alice", "bob", ROBOT, name="other")], binding("alice", "bob", ROBOT), id="another name"),
     ],
 )
-def test_a_waiting_edit_only_withdraws_people(edited, applied):
+def test_a_waiting_edit_only_withdraws_subjects(edited, applied):
     stored = (generated("a"), binding("alice", "bob", ROBOT))
     targets = [key_of(each.manifest, "dev") for each in stored]
     assert while_waiting(stored, waiting_for(generated("b"), *edited), targets, "dev") == (stored[0], applied)
+
+
+def role(*resources, name="team"):
+    manifest = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": {"name": name}}
+    return RenderedObject(manifest | {"rules": [{"apiGroups": [""], "resources": list(resources), "verbs": ["get"]}]})
+
+
+@pytest.mark.parametrize(
+    ("edited", "applied"), [([role("pods")], (role("pods"),)), ([role("pods", name="new")], ())], ids=["fewer rules", "removed"]
+)
+def test_a_role_gets_the_waiting_edit(edited, applied):
+    stored = (generated("a"), role("pods", "secrets"))
+    targets = [key_of(each.manifest, "dev") for each in stored]
+    assert while_waiting(stored, waiting_for(generated("b"), *edited), targets, "dev") == (stored[0], *applied)
 
 
 def test_a_target_that_a_large_rendering_does_not_store_is_not_pruned():
