@@ -94,7 +94,7 @@ def _stopped_by_limit(subject: _Subject, installed: Installation) -> Iterator[No
 def _default_account(subject: _Subject, _installed: Installation) -> Iterator[Note]:
     if _uses_default(parent := subject.parent):
         yield (
-            f"it stops under the limit on impersonation, and all Pods of ServiceAccount {parent.namespace}/default keep its roles.",
+            f"it stops under the limit on impersonation, and the Pods of {parent.namespace}/default keep its roles.",
             f"Add `{line_to_add(parent)}` to its spec, and run `copyhold apply` with its file, which moves the generated roles."
             " Move roles of your own yourself.",
         )

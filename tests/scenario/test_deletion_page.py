@@ -37,9 +37,7 @@ def _unmatched(it):
     yield (parent := it.parent("a", opaque, group(OTHER))), OLD
     it.stage.edit(parent, resources=[opaque | {"context": MISSING, "policy": ORPHAN}, group(OTHER)])
     it.stage.api.delete(parent)
-    yield it.stage.gone(it.at(OTHER))
-    assert "missing does not exist" in it.stage.ready(parent, "False")["message"]
-    it.stage.edit(parent, resources=[opaque | {"context": MISSING}, group(OTHER)])
+    yield it.stage.gone(parent)
 
 
 def _cordoned(it):
@@ -101,7 +99,7 @@ def _recreate(it):
         (_created, "deleted", ""),
         (_adopted, "stays", ""),
         (_orphan, "stays", ""),
-        (_unmatched, "waits", "OrphanUnmatched"),
+        (_unmatched, "stays", ""),
         (_cordoned, "waits", ""),
         (_unrendered, "waits", ""),
         (_budget, "waits", "PruneBlocked"),

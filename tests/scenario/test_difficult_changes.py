@@ -99,11 +99,13 @@ def test_recreate_is_a_remedy_that_works_for_an_immutable_field(stage: Stage, ki
     before, after = (here(stage, target) for target in IMMUTABLE[kind])
     stage.manager()
     parent = applied(stage, before)
+    policy = {"disposable": kind == "StatefulSet"}  # data would also need a confirmation
+    stage.ready(stage.edit(parent, resources=[group(before, policy=policy)]))
     uid = stage.read(before)["metadata"]["uid"]
-    stage.edit(parent, resources=[group(after)])
+    stage.edit(parent, resources=[group(after, policy=policy)])
     assert "policy.recreate: true" in stage.ready(parent, "False")["message"]
     assert stage.read(before)["metadata"]["uid"] == uid
-    stage.edit(parent, resources=[group(after, policy=RECREATE)])
+    stage.edit(parent, resources=[group(after, policy=policy | RECREATE)])
     stage.ready(parent)
     new = stage.read(after)
     assert (new["metadata"]["uid"] != uid, hold_of(new, parent)) == (True, "created")

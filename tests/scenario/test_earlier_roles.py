@@ -62,8 +62,11 @@ def test_a_deleted_role_waits_only_briefly_for_the_deletion_of_its_parent(stage)
 def test_a_deleted_role_that_a_tenant_can_use_ends_although_its_parent_waits(stage):
     space = stage.namespace("team", stage.tenant())
     manager = stage.manager()
-    parent, printed = folder(stage, space, home=space, targets=[config_map("a")], policy={"confirmDeletion": True})
+    parent, printed = folder(stage, space, home=space, targets=[config_map("a")])
     roles = as_in_0_6_0(stage, printed)
+    stage.api.merge_patch(
+        parent, {"metadata": {"finalizers": [*stage.read(parent)["metadata"]["finalizers"], "example.com/keep"]}}
+    )
     remove(stage, "kubectl", [parent, *roles])
     manager.clock.forward(minutes=2)
     is_checked(manager, prune_roles(roles)[0])

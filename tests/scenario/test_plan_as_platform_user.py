@@ -60,7 +60,7 @@ def test_label_that_leaves_the_file_of_a_namespace_deletes_a_claim(installation,
     write(storage="yes")
     assert admin.run(f"{command} -f {file.name}").code == 0
     stage.manager()
-    in_tenant(stage, group(CLAIM, namespaceSelector={"matchLabels": {"storage": "yes"}}))
+    in_tenant(stage, group(CLAIM, namespaceSelector={"matchLabels": {"storage": "yes"}}, policy={"disposable": True}))
     claim = stage.there(ref("v1", CLAIM["kind"], "data", name))
     assert copyhold("plan", "-f", str(file)).exit_code == 0
 

@@ -7,7 +7,7 @@ import yaml
 from click.testing import CliRunner
 
 from manager.cli.commands import main
-from tests.scenario.removal.manifests import CONFIRM, claim, distribute, once
+from tests.scenario.removal.manifests import DISPOSABLE, claim, distribute, once
 from tests.support.api import ref
 from tests.support.scenario.edited_file import edited
 from tests.support.scenario.labelled_data import labelled, selecting
@@ -67,7 +67,7 @@ def test_a_wider_selector_comes_before_the_label(stage, run):
 
 
 @pytest.mark.e2e
-@pytest.mark.parametrize(("label", "policy"), [("new", CONFIRM), ("other", {})], ids=["confirmed", "intended"])
+@pytest.mark.parametrize(("label", "policy"), [("new", {}), ("other", DISPOSABLE)], ids=["confirmed", "intended"])
 def test_a_confirmed_or_intended_deletion_is_no_risk(stage, run, label, policy):
     parent, space = storage(stage, "old", policy=policy)
     assert orders(run, [edited(parent, selecting(stage, "new", policy=policy)), labelled(stage, space, label)]) == []
@@ -75,14 +75,16 @@ def test_a_confirmed_or_intended_deletion_is_no_risk(stage, run, label, policy):
 
 @pytest.mark.e2e
 def test_a_relabelled_tenant_is_a_risk(stage, run):
-    parent, _ = distribute(stage, group(claim()))
+    parent, _ = distribute(stage, group(claim(), policy=DISPOSABLE))
     labels = {"of": stage.name("new")}
     tenant = ref(VERSION, "Tenant", "") | {"metadata": {"name": stage.name("solar"), "labels": labels}}
-    assert orders(run, [edited(parent, group(claim()), tenantSelector={"matchLabels": labels}), tenant]) == [[]]
+    assert orders(run, [edited(parent, group(claim(), policy=DISPOSABLE), tenantSelector={"matchLabels": labels}), tenant]) == [
+        []
+    ]
 
 
 def test_data_moves_only_if_its_new_parent_comes_first(stage, run):
-    data = group(claim(namespace=stage.home), policy={"disposable": True})
+    data = group(claim(namespace=stage.home), policy=DISPOSABLE)
     old = once(stage, "old", data)
     new = edited(old, data) | {"metadata": {"name": stage.name("new")}}
     expected = [[stage.name("new"), stage.name("old")]]
@@ -93,5 +95,5 @@ def test_data_moves_only_if_its_new_parent_comes_first(stage, run):
 
 @pytest.mark.e2e
 def test_two_parents_that_swap_data_have_no_safe_order(stage, run):
-    a, b = (group(claim(name, stage.home)) for name in "ab")
+    a, b = (group(claim(name, stage.home), policy=DISPOSABLE) for name in "ab")
     assert orders(run, [edited(once(stage, "p", a), b), edited(once(stage, "q", b), a)]) == [[], []]

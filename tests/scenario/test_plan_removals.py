@@ -35,9 +35,9 @@ def test_a_deletion_without_the_permission_fails(stage, as_admin):
 @pytest.mark.e2e
 def test_a_namespace_has_the_wait_of_a_claim_in_it(stage, as_admin):
     stage.create(config_map("item", namespace=stage.home))
-    once(stage, "outer", group(namespace(stage)))
+    once(stage, "outer", group(namespace(stage), policy={"disposable": True}))
     items = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "name": "item"}
-    once(stage, "inner", group(claim(namespace=stage.name("made")), forEach=items))
+    once(stage, "inner", group(claim(namespace=stage.name("made")), forEach=items, policy={"disposable": True}))
     outer, inner = (f"gtr/{stage.name(word)}" for word in ("outer", "inner"))
     words = ["plan", "-ojson", "--kubeconfig", as_admin, outer, inner, "--delete", outer, "--delete", f"cm/{stage.home}/item"]
     parents = json.loads(CliRunner().invoke(main, words).stdout)["parents"]

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.scenario.removal.manifests import CONFIRM, binding, claim, distribute, for_tenant, once, subjects
+from tests.scenario.removal.manifests import binding, claim, distribute, for_tenant, once, subjects
 from tests.support.api import eventually, ref
 from tests.support.scenario.edited_file import edited
 from tests.support.stage import RBAC, config_map, group
@@ -53,7 +53,7 @@ def test_a_leaver_is_revoked_after_the_service_account_is_deleted(stage, as_admi
 
 
 @pytest.mark.e2e
-@pytest.mark.parametrize(("policy", "ends", "code"), [({}, [], 2), (CONFIRM, ["after a confirmation"], 1)])
+@pytest.mark.parametrize(("policy", "ends", "code"), [({"disposable": True}, [], 2), ({}, ["after a confirmation"], 1)])
 def test_the_data_of_a_deleted_tenant_is_shown_with_all_its_waits(stage, as_admin, policy, ends, code):
     stage.manager()
     tenant = stage.tenant(of=stage.mark)

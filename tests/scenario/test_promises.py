@@ -335,7 +335,7 @@ def test_object_replaced_during_the_deletion_of_its_parent_stays(stage: Stage) -
 
 
 def _broken_condition(_stage: Stage) -> Manifest:
-    return group(config_map("x"), policy={"condition": "object.data.absent.size() > 0"})
+    return group(config_map("x"), policy={"condition": "object.data.absent.size() > 0", "disposable": True})
 
 
 @pytest.mark.e2e(but="running-template")
@@ -344,7 +344,8 @@ def _broken_condition(_stage: Stage) -> Manifest:
 def test_cleanup_needs_no_template_context_or_condition(stage: Stage, broken: Callable[[Stage], Manifest], restart: bool) -> None:
     space = tenant_space(stage)
     manager, wire = wired(stage)
-    parent = parent_of(stage, "down", group(config_map("x")), group(config_map("y"), policy={"deletion": "Orphan"}))
+    pruned = group(config_map("x"), policy={"disposable": True})  # a condition makes it data
+    parent = parent_of(stage, "down", pruned, group(config_map("y"), policy={"deletion": "Orphan"}))
     stage.ready(parent)
     stage.edit(parent, resources=[broken(stage)])
     stage.ready(parent, "False")

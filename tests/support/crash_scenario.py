@@ -155,7 +155,7 @@ class CrashScenario:
         own += [self._target("extra", {"text": "extra"})] if chapter.extra else []
         own += [self._target("theirs", {"theirs": "taken"})]
         here = "{{ namespace.metadata.name.split('-')[0] }}"
-        gated = {"policy": {"condition": "object == null", "protect": False}}
+        gated = {"policy": {"condition": "object == null", "protect": False, "disposable": True}}
         return [
             group(self._target("settings", {"text": f"{chapter.text} in {here}"})),
             group(*own, **full),

@@ -89,7 +89,7 @@ class PolicyScenario:
             group(self._robot(text, "both"), policy=merged),
             group(self._map("frozen", text) | {"immutable": True}, policy={"recreate": True}),
             group(self._web() if text == "first" else self._web(strategy={"type": "Recreate"})),
-            group(self._map("restored", text), policy={"condition": "object == null"}),
+            group(self._map("restored", text), policy={"condition": "object == null", "disposable": True}),
             group(self._map("wiped", text), policy={"protect": False}),
         ]
 

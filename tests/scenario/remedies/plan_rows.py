@@ -20,7 +20,7 @@ from tests.scenario.remedies.command_rows import (
     write_world,
 )
 from tests.scenario.remedies.rows import OPEN, X, Y, claim, in_a, only_a
-from tests.scenario.remedies.scene import LOCAL, Scene, Step
+from tests.scenario.remedies.scene import LOCAL, Scene
 from tests.support.api import Manifest, ref
 from tests.support.capsule import membership
 from tests.support.stage import RBAC, VERSION, config_map, group
@@ -33,30 +33,9 @@ def namespace(name: str, **labels: str) -> Manifest:
     return ref("v1", "Namespace", name) | {"metadata": {"name": name, "labels": labels}}
 
 
-def with_claim(scene: Scene, **policy: object) -> None:
-    """The parent in the file has a claim."""
-    write(scene, parent(scene, only_a(scene, DATA, policy=policy), group(X), serviceAccount=strong(scene)))
-
-
-def guard_claim(reason: str, **policy: object) -> Step:
-    """With this policy the plan has no warning, and an edit that drops the claim ends with `reason` and deletes nothing."""
-
-    def step(scene: Scene) -> None:
-        with_claim(scene, **policy)
-        assert "a wrong edit" not in scene.output()
-        succeed(scene, "apply {file} --yes --skip-rbac")
-        scene.keep(in_a(scene, DATA))
-        groups = scene.stage.read(scene.parent)["spec"]["resources"]
-        scene.edit(resources=groups[1:])
-        scene.says(reason)
-        scene.edit(resources=groups if "confirmDeletion" in policy else groups[1:])
-
-    return step
-
-
 def by_label(scene: Scene, value: str) -> Manifest:
     """A group with a claim for the namespaces that have this label."""
-    return group(DATA, namespaceSelector={"matchLabels": {"storage": value}})
+    return group(DATA, namespaceSelector={"matchLabels": {"storage": value}}, policy={"disposable": True})
 
 
 def new_label_and_selector(scene: Scene) -> None:
@@ -136,14 +115,6 @@ def grant_pruning(scene: Scene) -> None:
 
 
 PLAN_ROWS = {
-    "plan of unguarded data": row(
-        PLAN_IN_CLUSTER,
-        with_claim,
-        {
-            "set policy.confirmDeletion: true or": guard_claim("PruneBlocked", confirmDeletion=True),
-            "or policy.deletion: Orphan": guard_claim("reconciled 2 targets", deletion="Orphan"),
-        },
-    ),
     "plan of a change without a safe order": row(
         PLAN_IN_CLUSTER, new_label_and_selector, {"first set only spec.cordoned: true in ": change_during_cordon}
     ),

@@ -6,7 +6,7 @@ import pytest
 from click.testing import CliRunner
 
 from manager.cli.commands import main
-from tests.scenario.removal.manifests import CONFIRM, ORPHAN, claim, distribute, namespace, once, reports
+from tests.scenario.removal.manifests import CONFIRM, DISPOSABLE, ORPHAN, claim, distribute, namespace, once, reports
 from tests.support.stage import config_map, group
 from tests.support.user_plans import copies, viewer
 
@@ -37,7 +37,7 @@ def results(explain, name):
 @pytest.mark.essential
 def test_each_cause_has_its_own_waits(stage, explain):
     selector = {"matchExpressions": [{"key": "retired", "operator": "DoesNotExist"}]}
-    _, space = distribute(stage, group(claim(), namespaceSelector=selector, policy={"disposable": True}))
+    _, space = distribute(stage, group(claim(), namespaceSelector=selector, policy=DISPOSABLE))
     tenant = stage.name("solar")
     assert explain(f"pvc/{space}/data").partition("  option ")[0].splitlines()[-9:] == [
         "    removal   the object is deleted with any data in it, without a confirmation",
@@ -63,7 +63,10 @@ def test_policy_decides_the_result(stage, explain, policy, result):
     if "creation" in policy:
         stage.create(target)
     once(stage, "owner", group(target, policy=policy))
-    assert results(explain, f"cm/{stage.home}/a") == {"Edit": result, "ParentDeletion": result}
+    assert results(explain, f"cm/{stage.home}/a") == {
+        "Edit": result,
+        "ParentDeletion": ["Orphan"] if policy == CONFIRM else result,
+    }
 
 
 @pytest.mark.e2e
@@ -86,7 +89,7 @@ def test_only_an_optional_source_takes_its_copy_with_it(stage, explain, optional
 def test_contents_that_leave_with_their_namespace_need_no_confirmation(stage, explain):
     stage.create(config_map("order", namespace=stage.home, labels={"order": "yes"}))
     items = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": stage.home, "selector": {"matchLabels": {"order": "yes"}}}
-    once(stage, "owner", group(namespace(stage), config_map("a", namespace=stage.name("made")), forEach=items))
+    once(stage, "owner", group(namespace(stage), config_map("a", namespace=stage.name("made")), forEach=items, policy=DISPOSABLE))
     name = f"ns/{stage.name('made')}"
     assert results(explain, name) == {"Edit": [*DELAYED, CONFIRMED[1]], "Item": DELAYED, "ParentDeletion": DELETED}
     assert f"if the item ConfigMap {stage.home}/order is deleted or no longer matches `order in (yes)`" in explain(name)

@@ -7,7 +7,7 @@ import yaml
 from click.testing import CliRunner
 
 from manager.cli.commands import main
-from tests.scenario.removal.manifests import CONFIRM, DISPOSABLE, ORPHAN, binding, claim, confirm, namespace, once, reports
+from tests.scenario.removal.manifests import DISPOSABLE, ORPHAN, binding, claim, confirm, namespace, once, reports
 from tests.support.api import ref
 from tests.support.scenario.data import while_source_exists
 from tests.support.stage import config_map, group
@@ -34,21 +34,6 @@ def plan(request, stage, server, tmp_path):
 
 def by_kind(report, field):
     return {target["kind"]: target[field] for target in report["targets"] if field in target}
-
-
-@pytest.mark.soak
-def test_plan_warns_once_of_each_group_that_creates_unguarded_data(stage, plan):
-    stage.manager()
-    claims = [claim(name, stage.home) for name in "abcde"]
-    stage.create(claims[4])
-    safe = [
-        group(target, policy=policy) for target, policy in zip(claims[2:], (CONFIRM, ORPHAN, {"creation": "Merge"}), strict=True)
-    ]
-    parent = once(stage, "owner", group(*claims[:2]), *safe)
-    code, report, text = plan(parent, *claims)
-    [warning] = report["warnings"]
-    assert (code, warning.partition(":")[0]) == (0, "spec.resources[0]")
-    assert warning in text
 
 
 @pytest.mark.soak

@@ -68,10 +68,10 @@ def test_a_claim_from_helm_needs_a_confirmation_also_in_a_later_parent(stage):
 
 
 @pytest.mark.e2e
-def test_a_claim_that_did_not_exist_needs_no_confirmation(stage):
+def test_a_disposable_claim_needs_no_confirmation(stage):
     it = Edits(stage)
-    parent = it.parent("a", claim("fast", **TAKE))
-    it.edit(parent, claim("fast", protect=False, **TAKE))
+    parent = it.parent("a", claim("fast", disposable=True, **TAKE))
+    it.edit(parent, claim("fast", disposable=True, protect=False, **TAKE))
     it.edit(parent, group(OTHER))
     assert it.uid(claim("fast")["targets"][0]) is None
 
