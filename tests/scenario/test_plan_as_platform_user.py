@@ -32,7 +32,7 @@ def stage(installation):
 
 @pytest.fixture
 def copyhold(stage, tmp_path):
-    user = viewer(stage, tmp_path, "copyhold-platform")
+    user = viewer(stage, tmp_path, "copyhold-platform", "copyhold-auditor")
     return lambda *words: CliRunner().invoke(main, [*words, "--kubeconfig", user])
 
 
@@ -62,7 +62,7 @@ def test_label_that_leaves_the_file_of_a_namespace_deletes_a_claim(installation,
     stage.manager()
     in_tenant(stage, group(CLAIM, namespaceSelector={"matchLabels": {"storage": "yes"}}, policy={"disposable": True}))
     claim = stage.there(ref("v1", CLAIM["kind"], "data", name))
-    assert copyhold("plan", "-f", str(file)).exit_code == 0
+    assert (result := copyhold("plan", "-f", str(file))).exit_code == 0, result.output
 
     write()
     result = copyhold("plan", "-f", str(file), "-o", "json")

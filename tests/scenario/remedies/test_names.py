@@ -23,6 +23,7 @@ OTHER_FLAGS = {
     "--field-selector",
     "--for",
     "--force-conflicts",
+    "--reuse-values",
     "--ignore-not-found",
     "--no-hooks",
     "--replicas",
