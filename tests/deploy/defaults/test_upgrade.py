@@ -40,6 +40,8 @@ def release(tmp_path_factory):
     if packed.returncode:
         pytest.skip("this checkout has no history")
     subprocess.run(["tar", "x"], cwd=folder, input=packed.stdout, check=True)
+    (folder / "copyhold-0.7.0.dist-info").mkdir()  # the controller publishes the version of the first package on its path
+    (folder / "copyhold-0.7.0.dist-info/METADATA").write_text("Metadata-Version: 2.1\nName: copyhold\nVersion: 0.7.0\n")
     return folder
 
 
