@@ -1,4 +1,4 @@
-"""`plan` and `explain` with the roles `copyhold-platform`, `copyhold-auditor` and `view`, on a server without Template Operator's CRDs."""
+"""`plan` and `explain` with the roles that the manual names for a platform team, on a server without Template Operator's CRDs."""
 
 import json
 from dataclasses import replace

@@ -29,6 +29,8 @@ def test_the_platform_closes_a_policy_that_a_tenant_has_filled_with_finalizers(i
 
     eventually(lambda: fill(800).expect(200))
     assert "finalizers, ownerReferences and managedFields together within" in fill(10_000).expect(403).message
+    long_prefix = {"metadata": {"generateName": "x" * 1_000_000}}  # an update of this kind does not validate it
+    assert "together within" in editor.merge_patch(target, long_prefix).expect(403).message
 
     peers = [{"from": [{"ipBlock": {"cidr": f"10.0.{at}.0/24"}} for at in range(250)]}]
     api.merge_patch(parent, {"spec": {"resources": resources(peers)}}).expect(200)

@@ -48,7 +48,6 @@ def entry(size):
 
 METADATA = {
     "finalizers": lambda _live, size: [f"example.com/{at:052}" for at in range(size // 64)],
-    "generateName": lambda _live, size: "x" * size,
     "labels": lambda _live, size: {f"{at:032}": "x" * 32 for at in range(size // 64)},
     "managedFields": lambda live, size: [*live["metadata"]["managedFields"], entry(size)],
 }
