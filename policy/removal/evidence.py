@@ -12,7 +12,7 @@ from apis.record import PendingChange, Record
 from apis.values import value_class
 from policy.plan.decision import Decision, Owner
 from policy.plan.subjects import Person, Replacements
-from policy.platforms import NO_PRESET, Preset
+from policy.platforms import Preset
 from policy.record_index import RecordIndex
 from policy.removal.confirm_settings import ConfirmSettings
 from policy.removal.containers import Content
@@ -83,7 +83,7 @@ class Evidence:
     contents: Mapping[Key, Sequence[Content]]
     references: Mapping[Key, References]
     in_deletable_container: Mapping[Key, bool]
-    preset: Preset = NO_PRESET
+    preset: Preset
 
     @property
     def parent(self) -> Parent:

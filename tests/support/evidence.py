@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 
+from policy.platforms import NO_PRESET
 from policy.record_index import RecordIndex
 from policy.removal.confirm_settings import ConfirmSettings
 from policy.removal.evidence import NO_APPLIES, Applies, Evidence, InventoryView, References
@@ -24,7 +25,7 @@ def evidence(claims=(), contents=(), **fields):
         contents=defaultdict(tuple, contents),
         references=defaultdict(lambda: References(set(), frozenset(), None)),
         in_deletable_container=defaultdict(bool),
-        **{"owner": OWNER, "now": NOW, "tenancy": WORLD, "people": {}, "blocks_namespace": False} | fields,
+        **{"owner": OWNER, "now": NOW, "tenancy": WORLD, "people": {}, "blocks_namespace": False, "preset": NO_PRESET} | fields,
     )
 
 

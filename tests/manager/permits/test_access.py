@@ -2,6 +2,7 @@
 
 import json
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -71,7 +72,10 @@ def test_name_that_is_invalid_in_a_header_is_refused(name: str) -> None:
         pytest.param("solar-dev", "solar-prod", "solar-dev", id="by the option"),
     ],
 )
-async def test_namespace_is_chosen_as_in_kubectl(tmp_path: Path, option: str, context: str | None, meant: str) -> None:
+async def test_namespace_is_chosen_as_in_kubectl(
+    tmp_path: Path, monkeypatch, option: str, context: str | None, meant: str
+) -> None:
+    monkeypatch.setattr("manager.kube.version.check_version", AsyncMock())  # the kubeconfig names no running server
     home = {"cluster": "k", "user": "u"} | ({"namespace": context} if context else {})
     path = tmp_path / "config"
     path.write_text(json.dumps(CONFIG | {"contexts": [{"name": "c", "context": home}]}))

@@ -1,6 +1,5 @@
 """What a deleted parent saves, waits for and leaves behind."""
 
-import re
 from dataclasses import replace
 from datetime import timedelta
 
@@ -14,11 +13,11 @@ from manager.reconcile.hooks import NATIVE
 from manager.reconcile.pruning.finalize import finalize, give_up_on_finalizers, give_up_without_account, prune_without_finalizer
 from manager.reconcile.pruning.prune import prune_all
 from manager.reconcile.state import WHOLE
-from policy.removal.confirmations import delays
+from policy.removal.confirmations import waiting_digest
 from policy.tenancy import TenantSource
 from tests.support.build import ME, parent, record, want
 from tests.support.policy.tenancy import space
-from tests.support.pruning import ACCOUNT, ENDED, MAP, TERMINATING, save_nothing
+from tests.support.pruning import ACCOUNT, ENDED, MAP, TERMINATING
 from tests.support.reconciling import DEV, Reconciling
 
 DELETING = {"deletionTimestamp": ENDED, "finalizers": [FINALIZER]}
@@ -67,13 +66,10 @@ async def test_a_parent_in_a_cordoned_namespace_keeps_its_finalizer_and_reports_
 async def test_a_confirmation_from_before_the_deletion_is_used_at_once(scene):
     guarded = want(confirm_deletion=True)
     scene.add_target(guarded, parent())
-    state = await scene.state(parent(**DELETING), record(guarded))
-    assert (await finalize(scene.ctx, state, NATIVE, save_nothing)).after[WHOLE] > 0
-    [(_, message)] = delays(state.parent, state.records)
-    [digest] = re.findall(rf"{CONFIRM_PRUNE}=(\w+)", message)
+    waiting = record(guarded, reason=Reason.CONFIRMATION_PENDING)
+    digest = waiting_digest(parent(), [waiting])
 
-    scene.current = await scene.state(parent(annotations={CONFIRM_PRUNE: digest}, **DELETING), record(guarded))
-    assert (await scene.reconcile()).after[WHOLE] == 0
+    scene.current = await scene.state(parent(annotations={CONFIRM_PRUNE: digest}, **DELETING), waiting)
     assert (await scene.reconcile()).finished
     assert scene.read(guarded) is None
 

@@ -68,7 +68,7 @@ async def test_handover_can_be_repeated() -> None:
     before = list(found.log)
     assert await hand_over(cast(Cluster, found), frozenset({Family.V1})) == []
     assert found.log == before
-    assert await hand_over(cast(Cluster, Objects()), EVERY - {Family.NATIVE}) == []
+    assert await hand_over(cast(Cluster, Objects(*ADMISSION.values())), EVERY - {Family.NATIVE}) == []
 
 
 async def test_instance_that_could_not_be_released_is_reported() -> None:
