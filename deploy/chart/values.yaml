@@ -144,9 +144,9 @@ permits:
   kinds:
   - apiGroup: rbac.authorization.k8s.io
     resources: [roles, rolebindings, clusterroles, clusterrolebindings]
-  # Lets the controller end a permit's changes to common built-in kinds itself, such as a quota or a Deployment. A policy confines
-  # that to targets. If `impersonation` allows "*/*", there is no such policy, and the controller also gets the verb `bind`.
-  # With that verb, it can empty a binding that a finalizer blocks.
+  # Lets the controller end access itself if a ServiceAccount no longer can: it removes people from a binding, with the verb `bind`,
+  # and ends a permit's changes to common built-in kinds, such as a quota or a Deployment. Policies confine both permissions,
+  # unless `impersonation` allows "*/*".
   bind: true
   # The built-in roles (view, edit, admin) that include each permit role. With an empty list, you bind the role yourself.
   roles:

@@ -96,3 +96,33 @@ metadata:
 spec:
   policyName: copyhold-controller-targets
   validationActions: [Deny]
+---
+# The controller removes people from a binding if the ServiceAccount of their parent or permit no longer can. With the verb bind,
+# it could also add itself to any binding. This policy refuses that. The controller cannot change the policy.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: copyhold-controller-bindings
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [rbac.authorization.k8s.io]
+      apiVersions: ["*"]
+      operations: [CREATE, UPDATE]
+      resources: [rolebindings, clusterrolebindings]
+  matchConditions:
+  - name: by-the-controller
+    expression: request.userInfo.username == 'system:serviceaccount:copyhold-system:copyhold'
+  validations:
+  - expression: oldObject != null && sets.contains(oldObject.?subjects.orValue([]), object.?subjects.orValue([]))
+    message: the Copyhold controller may remove subjects from a binding, but add none
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: copyhold-controller-bindings
+spec:
+  policyName: copyhold-controller-bindings
+  validationActions: [Deny]

@@ -11,7 +11,11 @@ rules:
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [roles, rolebindings, clusterroles, clusterrolebindings]
   verbs: [get, patch, delete]
-# The following rules would allow privilege escalation, so the policy copyhold-controller-targets confines them to targets.
+# The following rules would allow privilege escalation, so the policies in controller-policies.yaml confine them.
+# Removing a subject from a binding needs the verb bind on its role.
+- apiGroups: [rbac.authorization.k8s.io]
+  resources: [roles, clusterroles]
+  verbs: [bind]
 # The controller puts back the earlier values of the common kinds that it watches, and deletes a permit's NetworkPolicy.
 - apiGroups: [""]
   resources: [configmaps, limitranges, namespaces, persistentvolumeclaims, resourcequotas, serviceaccounts, services]

@@ -71,7 +71,7 @@ def test_the_roles_name_exactly_the_admission_policies_of_the_controller(family:
 def test_limited_impersonation_allows_only_the_configured_service_accounts(helm: Helm, values: Manifest, allowed: set) -> None:
     rendered = helm.rendered(values)
     assert granted(rendered, "impersonate", "serviceaccounts") == {f"{HOME}/copyhold", f"{HOME}/copyhold-restarter", *allowed}
-    assert granted(rendered, "bind", "clusterroles") == set()
+    assert named(rendered, "ValidatingAdmissionPolicyBinding", "copyhold-controller-bindings")
 
 
 @pytest.mark.soak
@@ -94,6 +94,7 @@ def test_the_policy_for_targets_confines_each_write_to_a_common_kind() -> None:
     writes = [
         (rule["apiGroups"], rule["resources"], [operations[verb] for verb in rule["verbs"] if verb != "get"])
         for rule in role["rules"][1:]
+        if rule["verbs"] != ["bind"]
     ]
     policy = named(CONTROLLER_POLICIES, "ValidatingAdmissionPolicy", "copyhold-controller-targets")
     assert [

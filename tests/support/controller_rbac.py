@@ -20,10 +20,7 @@ NAMESPACE, ACCOUNT = "copyhold-system", "copyhold"
 
 CONTROLLER_POLICIES = manifests_in((FOLDER / "controller-policies.yaml").read_text())
 UNLIMITED = ref(f"{RBAC}/v1", "ClusterRole", "copyhold-unlimited") | {
-    "rules": [
-        {"apiGroups": [""], "resources": ["serviceaccounts"], "verbs": ["impersonate"]},
-        {"apiGroups": [RBAC], "resources": ["roles", "clusterroles"], "verbs": ["bind"]},
-    ]
+    "rules": [{"apiGroups": [""], "resources": ["serviceaccounts"], "verbs": ["impersonate"]}]
 }
 
 

@@ -32,7 +32,7 @@
 {{- end }}
 {{- end }}
 {{- range include "copyhold.objects" (list $ "manager/controller-policies.yaml") | fromJsonArray }}
-{{- if or $.Values.permits.bind (ne .metadata.name "copyhold-controller-targets") }}
+{{- if or $.Values.permits.bind (eq .metadata.name "copyhold-controller-webhooks") }}
 ---
 {{ toYaml . }}
 {{- end }}

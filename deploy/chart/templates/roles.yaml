@@ -17,10 +17,6 @@
 {{- $rules := include "copyhold.rules" (list $.Values.permits.kinds (list "get" "patch" "delete")) | fromYamlArray }}
 {{- if $.Values.permits.bind }}
 {{- $rules = concat $rules (rest .rules) }}
-{{- /* Emptying a binding needs the verb bind. With it, the controller could add itself to any binding, and so escape a limit. */}}
-{{- if not $limited }}
-{{- $rules = append $rules (dict "apiGroups" (list "rbac.authorization.k8s.io") "resources" (list "roles" "clusterroles") "verbs" (list "bind")) }}
-{{- end }}
 {{- end }}
 {{- $_ := set . "rules" $rules }}
 {{- end }}

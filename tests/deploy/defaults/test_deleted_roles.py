@@ -76,6 +76,27 @@ def test_a_claim_that_cannot_be_unlocked_does_not_keep_the_copy(installation):
     assert "deletionTimestamp" not in installation.api.get(claim(namespace="claim")).expect(200).body["metadata"]
 
 
+@pytest.mark.parametrize("deleted", ["everything", "only-the-role"])
+def test_a_person_leaves_an_adopted_binding(installation, deleted):
+    """With only the role deleted, the same commit removes the person from the parent."""
+    name = f"adopted-{deleted}"
+    installation.tenant(name, name)
+    existing = BINDING | {"metadata": {"name": "contractor", "namespace": name}}
+    installation.api.create(existing).expect(201)
+    eve = {"apiGroup": RBAC, "kind": "User", "name": "eve"}
+    policy = {"creation": "Merge", "force": True}
+    parent = parent_of(name, name, group(BINDING | {"subjects": [*BINDING["subjects"], eve]}, policy=policy))
+    permissions = created(installation, parent)
+    assert eve in installation.api.get(existing).body["subjects"]
+
+    if deleted == "everything":
+        installation.kubectl("delete --wait=false -f -", *permissions, parent)
+    else:
+        installation.kubectl("delete -f -", permissions[1])
+        installation.kubectl("apply -f -", parent_of(name, name, group(BINDING, policy=policy)))
+    eventually(lambda: eve not in (installation.api.get(existing).expect(200).body.get("subjects") or ()))
+
+
 def test_data_and_adopted_shared_and_orphaned_targets_stay(installation):
     installation.tenant("kept", "kept")
     installation.api.create(secret("adopted", "kept")).expect(201)

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.support.api import ref
-from tests.support.deploy.access import MANAGER, RBAC, may
+from tests.support.deploy.access import MANAGER, RBAC
 from tests.support.stage import VERSION, config_map, group
 
 pytestmark = pytest.mark.soak
@@ -20,8 +20,23 @@ def test_a_tenant_resource_must_name_the_runner(installation, name, reason):
     assert installation.exists(config_map("a", namespace=name)) is (reason == "Succeeded")
 
 
-def test_the_controller_cannot_bind_a_role_or_change_an_unmanaged_object(installation):
+def test_the_controller_cannot_change_an_unmanaged_object(installation):
     api = installation.api
-    assert not may(api, MANAGER, "bind", f"clusterroles.{RBAC}")
     unmanaged = api.create(config_map("unmanaged", namespace="default")).expect(201).body
     assert "copyhold-controller-targets" in api.as_user(MANAGER).merge_patch(unmanaged, {"data": {"a": "b"}}).expect(403).message
+
+
+@pytest.mark.parametrize("kind", ["RoleBinding", "ClusterRoleBinding"])
+def test_the_controller_can_remove_the_subjects_of_a_binding_and_add_none(installation, kind):
+    alice, bob = ({"apiGroup": RBAC, "kind": "User", "name": name} for name in ("alice", "bob"))
+    robot = {"kind": "ServiceAccount", "name": "robot", "namespace": "default"}
+    binding = ref(f"{RBAC}/v1", kind, "admins", "default" if kind == "RoleBinding" else None)
+    role = {"apiGroup": RBAC, "kind": "ClusterRole", "name": "cluster-admin"}
+    installation.api.create(binding | {"roleRef": role, "subjects": [alice, bob, robot]}).expect(201)
+    controller = installation.api.as_user(MANAGER)
+
+    controller.merge_patch(binding, {"subjects": [robot, alice]}).expect(200)
+    for added in (bob, robot | {"namespace": "copyhold-accounts"}, alice | {"kind": "Group"}):
+        assert "but add none" in controller.merge_patch(binding, {"subjects": [added]}).expect(403).message
+    controller.merge_patch(binding, {"subjects": None}).expect(200)
+    assert "but add none" in controller.merge_patch(binding, {"subjects": [alice]}).expect(403).message

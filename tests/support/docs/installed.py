@@ -15,7 +15,7 @@ EXEMPT = {
     "docs/guides/install.md#Install with kustomize": "It is another installation, without the chart.",
     "docs/guides/install.md#Run the controller outside the cluster": "It is about `copyhold run`, without the chart.",
     "docs/guides/template-operator.md": "It only starts an embedded cluster with two examples, whose READMEs are not exempt.",
-    "examples/from-capsule/README.md": "On a real cluster, the example needs Capsule.",
+    "examples/from-capsule/README.md#Try it": "On a real cluster, it needs Capsule and the chart value `tenants: capsule`.",
 }
 """The pages, or their `##` sections, that do not run with the chart, each with the reason."""
 
