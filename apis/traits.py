@@ -23,8 +23,8 @@ class Traits:
     exception_hooks: str = "policy.permits.exceptions.parent:ParentSide"  # the class with its part in an exception
 
     @property
-    def confirms_data(self) -> bool:
-        """Whether it deletes data only after a user's confirmation, and leaves that data behind when it is deleted."""
+    def is_resource(self) -> bool:
+        """Whether it is a TenantResource or a GlobalTenantResource."""
         return self.has_groups and self.in_controller
 
 

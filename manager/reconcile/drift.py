@@ -18,7 +18,7 @@ from policy.plan.drift import Difference, Drift, difference_of
 async def compare_if_due(ctx: ReconcileContext, state: ParentState) -> Result:
     """Update `state.drift` after an edit, for a request, and once in each resync period."""
     parent = state.parent
-    if not (parent.traits.has_groups and parent.traits.in_controller):
+    if not parent.traits.is_resource:
         return Result()
     try:
         resync = parent.intent().resync

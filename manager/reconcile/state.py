@@ -181,7 +181,7 @@ class ParentState:
 
     def note_tolerated(self, status: Mapping[str, Any]) -> None:
         """Update `tolerated` from a status that describes the present records."""
-        if self.parent.traits.has_groups and self.parent.traits.in_controller:
+        if self.parent.traits.is_resource:
             self.tolerated = tolerated_failures(status, self.records, self.tolerated)
 
     def note_orphans(self, unmatched: Mapping[Key, str], groups: str) -> None:

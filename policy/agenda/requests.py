@@ -13,7 +13,7 @@ MAX_TOKEN = 128
 
 def takes_requests(parent: Parent) -> bool:
     """Whether the parent is a TenantResource or a GlobalTenantResource."""
-    return parent.kind.is_parent and parent.traits.has_groups and parent.traits.in_controller
+    return parent.kind.is_parent and parent.traits.is_resource
 
 
 def requested_token(parent: Parent) -> str:

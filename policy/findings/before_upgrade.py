@@ -48,7 +48,7 @@ class Installation:
         if not subject.kind.is_parent:
             return False
         reserves_more = self.preset.detected and bool(self.preset.reserved_namespaces)
-        return subject.kind.family is Family.V2 or (subject.traits.confirms_data and (reserves_more or not self.confirms_data))
+        return subject.kind.family is Family.V2 or (subject.traits.is_resource and (reserves_more or not self.confirms_data))
 
 
 class _Subject(NamedTuple):
@@ -115,7 +115,7 @@ def _impersonated(parent: Parent) -> Identity | None:
 
 
 def _data_waits(subject: _Subject, installed: Installation) -> Iterator[Note]:
-    if installed.confirms_data or not subject.parent.traits.confirms_data:
+    if installed.confirms_data or not subject.parent.traits.is_resource:
         return
     created = (record for record in subject.records if record.created and has_data(record))
     deletable = (record for record in created if record.policy.deletion is Deletion.REMOVE and not record.policy.confirm_deletion)

@@ -275,8 +275,7 @@ def _after_unmet_condition(decision: Decision, desired: Desired, record: Record,
 def _is_delayed(desired: Desired, record: Record, live: Live | None, owner: Owner) -> bool:
     """Whether a write is due that time alone can release. A generated value differs without any change."""
     has_changed = record.payload not in ("", desired.digest) and not desired.write_options.varies
-    is_reported = owner.traits.has_groups and owner.traits.in_controller
-    return is_reported and (live is None or has_changed) and uses_now(desired.policy.condition or "")
+    return owner.traits.is_resource and (live is None or has_changed) and uses_now(desired.policy.condition or "")
 
 
 def _after_conflict(decision: Decision, desired: Desired, record: Record, owner: Owner) -> Record:

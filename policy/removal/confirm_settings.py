@@ -44,7 +44,7 @@ class ConfirmSettings:
             return _OWN_GROUP
         if self.is_disposable(record):
             return ""
-        if self.parent.traits.confirms_data and has_data(record):
+        if self.parent.traits.is_resource and has_data(record):
             return _DATA
         return self._why_in_spec(record) if self._has_confirming_group and not has_ended(record.policy, now) else ""
 

@@ -112,4 +112,4 @@ class Evidence:
 
 def leaves_data(parent: Parent) -> bool:
     """Whether a parent is deleted, and leaves its unconfirmed data behind. An owner of the library waits instead."""
-    return parent.deleting and parent.traits.confirms_data
+    return parent.deleting and parent.traits.is_resource

@@ -10,7 +10,7 @@ def controller_may_delete(decision: Decision, owner: Owner) -> bool:
     The Secret of a Template instance may have a generated password. Users can edit the inventory of a library's owner.
     """
     item = decision.item
-    if decision.verb != Verb.REMOVE or not (owner.traits.has_groups and owner.traits.in_controller):
+    if decision.verb != Verb.REMOVE or not owner.traits.is_resource:
         return False
     if item.record is None or not item.record.created or has_data(item.record) or item.managed_by:
         return False

@@ -37,7 +37,7 @@ def _is_of_first_release(parent: Parent) -> bool:
 
 
 def _is_of_earlier_release(parent: Parent) -> bool:
-    resource = parent.traits.has_groups and parent.traits.in_controller
+    resource = parent.traits.is_resource
     return resource and is_unedited(parent) and "appliedSpec" not in parent.status
 
 

@@ -29,7 +29,7 @@ from policy.rollout.workloads import pod_remedy
 
 def has_failures_field(parent: Parent) -> bool:
     """Only the two tenant resource kinds have the field."""
-    return parent.traits.has_groups and parent.traits.in_controller
+    return parent.traits.is_resource
 
 
 def blocked(parent: Parent, reason: Reason, message: str, remedy: str) -> Failure:

@@ -126,7 +126,7 @@ def report(status_input: StatusInput) -> Manifest:
     earlier = before.get("appliedSpec", "") if status_input.cordoned or is_waiting_to_apply else ""
     # The field is written even if it is empty, because its absence has a meaning: see `policy.upgrade.parents.applied_spec`.
     status["appliedSpec"] = spec_digest(status_input.parent) if applied else earlier
-    if status_input.parent.traits.has_groups and status_input.parent.traits.in_controller:
+    if status_input.parent.traits.is_resource:
         status["stalledAtUpgrade"] = stalled_at_upgrade(status_input.parent)
     if takes_requests(status_input.parent):
         answered = "" if status_input.working else status_input.answered

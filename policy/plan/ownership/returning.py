@@ -38,7 +38,7 @@ def may_return(decision: Decision, owner: Owner) -> bool:
     mine = item.live.held_by(owner.manager)  # None if a crash has interrupted the orphaning
     has_drifted = mine is not None and mine.fields != item.record.entry
     is_own = decision.created and not item.managed_by and not has_drifted
-    return decision.verb == Verb.ORPHAN and is_own and owner.traits.has_groups and owner.traits.in_controller
+    return decision.verb == Verb.ORPHAN and is_own and owner.traits.is_resource
 
 
 def may_be_returning(item: Item) -> bool:

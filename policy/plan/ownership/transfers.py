@@ -50,7 +50,7 @@ def _co_owned_holding(decision: Decision, owner: Owner) -> Holding | None:
 
 def with_exclusive_fields(record: Record, decision: Decision, owner: Owner, applied: Manifest) -> Record:
     """The record after an apply, with the fields of an adopted object in which no client was there first."""
-    is_permanent = owner.traits.has_groups and owner.traits.in_controller and not owner.temporary
+    is_permanent = owner.traits.is_resource and not owner.temporary
     if decision.created or not record.policy.protect or not is_permanent:
         return record
     return replace(record, exclusive=exclusive_fields(applied, owner.manager, decision.item.exclusive))

@@ -23,8 +23,7 @@ def may_recreate(decision: Decision, owner: Owner) -> bool:
 
 def changes_role(decision: Decision, owner: Owner, problem: Rejected) -> bool:
     """Whether only the `roleRef` of a binding was refused, in a TenantResource or GlobalTenantResource."""
-    is_resource = owner.traits.has_groups and owner.traits.in_controller
-    return is_resource and is_binding(decision.key) and problem.fields == {"roleRef"}
+    return owner.traits.is_resource and is_binding(decision.key) and problem.fields == {"roleRef"}
 
 
 def is_secret_copy(decision: Decision) -> bool:
@@ -76,7 +75,7 @@ def check_confirmed(decision: Decision, owner: Owner, problem: Rejected, live: M
         return
 
     requested = any(source and source.policy.confirm_deletion for source in (decision.item.desired, record))
-    exempt = _is_disposable(decision) or (not owner.traits.confirms_data and live is not None and keeps_claims(live))
+    exempt = _is_disposable(decision) or (not owner.traits.is_resource and live is not None and keeps_claims(live))
     if requested or (replaces_data(decision) and not exempt):
         fields = some(sorted(problem.fields))
         raise Invalid(Reason.RECREATE_BLOCKED, f"{fields} cannot be changed, and recreating the object needs a confirmation")
