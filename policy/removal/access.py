@@ -3,6 +3,7 @@
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import datetime
+from functools import cached_property
 from typing import NamedTuple
 
 from apis.intent import Deletion
@@ -18,6 +19,7 @@ from policy.plan.messages.failures import some
 from policy.plan.subjects import Person, Replacements, Subjects, granted, names_in
 from policy.removal.evidence import InventoryView
 from policy.removal.handover import SHORT_WAIT
+from policy.removal.spec_groups import deselections
 
 MAX_PEOPLE = 20
 """How many people a message names for one cause."""
@@ -87,6 +89,10 @@ class AccessRule:
     has_left: Callable[[Record], bool]  # whether the namespace or Tenant of a target is no longer selected
     why_reserved: Callable[[Record], str] = lambda _record: ""  # `Reservations.why_waiting`
 
+    @cached_property
+    def _is_deselected(self) -> Callable[[Record], bool]:
+        return deselections(self.inventory.parent, self.has_left)
+
     def concerns(self, decision: Decision) -> bool:
         """Whether a binding may still grant access that the parent has withdrawn."""
         item = decision.item
@@ -130,7 +136,7 @@ class AccessRule:
             cause = Reason.ORPHAN_UNMATCHED
         if not decision.item.known and cause not in _WAITS:
             cause = Reason.UNRESOLVED
-        if cause in _WAITS and (cause != Reason.PRUNE_BLOCKED or self.has_left(record)):
+        if cause in _WAITS and (cause != Reason.PRUNE_BLOCKED or self._is_deselected(record)):
             return Verdict(waiting=Revocation(withdrawn, cause, _WAITS[cause]))
         if decision.item.desired is None and (why := self.why_reserved(record)):
             remedy = "confirm the removal with the digest in the condition PruneBlocked"

@@ -21,6 +21,7 @@ from policy.plan.records import settle
 from policy.plan.subjects import revokes_people
 from policy.record_index import RecordIndex, indexed
 from policy.removal.confirmations import confirm, confirm_command, how_to_confirm, is_confirmed
+from policy.removal.spec_groups import deselections
 from policy.ssa.payload import digest_of
 
 WINDOW = 3600.0  # seconds
@@ -65,18 +66,20 @@ def limit(
     expired: str,
     now: float,
     command: str = "",
-    has_left: Callable[[Record], bool] = lambda _record: False,
+    is_deselected: Callable[[Record], bool] = lambda _record: False,
 ) -> LimitedPlan:
     """Block the removals of a plan if they exceed the budget. The other arguments are those of `budget`.
 
-    The bindings of people count only in a namespace that `has_left` the scope, as after a mistake in a selector.
+    The bindings of people count only if their namespace `is_deselected`.
     A confirmation is stored in its records. It therefore lasts until its last removal is done, even if that takes several
     reconciles, and if the user confirms further removals meanwhile. Removing the annotation withdraws it.
     """
     has_confirmation = confirmed != expired and bool(confirmed)
     recorded = {decision.key: decision.item.record for decision in plan.removals if decision.item.record is not None}
     confirmed_keys = {key for key, record in recorded.items() if has_confirmation and _is_confirmed_by(record, confirmed)}
-    exempt = (record for record in recorded.values() if is_harmless(record) or (revokes_people(record) and not has_left(record)))
+    exempt = (
+        record for record in recorded.values() if is_harmless(record) or (revokes_people(record) and not is_deselected(record))
+    )
     harmless = {record.key for record in exempt if not is_blocked(record)}
     removals = [decision for decision in plan.removals if decision.key not in confirmed_keys and decision.key not in harmless]
     plan = plan.having(_confirmed(decision) if decision.key in confirmed_keys else decision for decision in plan.decisions)
@@ -220,4 +223,4 @@ def within_budget(
     confirmed = parent.annotations.get(CONFIRM_PRUNE, "")
     expired = parent.status.get("expiredConfirmation", "")
     check = partial(limit, recent=recent, confirmed=confirmed, expired=expired, command=confirm_command(parent))
-    return check(plan, records, now=now.timestamp(), has_left=has_left)
+    return check(plan, records, now=now.timestamp(), is_deselected=deselections(parent, has_left))

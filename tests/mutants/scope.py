@@ -47,6 +47,7 @@ SCOPE = {
     "policy.removal.timing": "*",
     "policy.removal.handover": "*",
     "policy.removal.confirm_settings": "*",
+    "policy.removal.spec_groups": "*",
     "policy.removal.dependents": "*",
     "policy.agenda.work": "*",
     "manager.reconcile.planning.peers": "*",

@@ -103,9 +103,7 @@ class AccessRule:
     def _awaits_budget(self, word, key):
         ledger = self._ledger
         report = ledger.snapshot.reports[word]
-        if ledger.world.serves(word, key.space) and ledger.world.parents[word].groups:
-            return False
-        if ledger.world.wanted(word, key) or not (report.condition("PruneBlocked") and report.offer(CONFIRM_PRUNE)):
+        if ledger.world.serves(word, key.space) or not (report.condition("PruneBlocked") and report.offer(CONFIRM_PRUNE)):
             return False
         return not ledger.world.parents[word].deleted and ledger.removals[word] > FLOOR
 

@@ -145,4 +145,4 @@ def test_the_data_that_teams_withdraw_blocks_no_other_removal(of_teams: int, oth
     ],
 )
 def test_the_bindings_of_people_count_only_in_a_deselected_namespace(fields, has_left, blocked):
-    assert len(limited(inventory(24, **fields), has_left=lambda _record: has_left).plan.removals) == (0 if blocked else 24)
+    assert len(limited(inventory(24, **fields), is_deselected=lambda _record: has_left).plan.removals) == (0 if blocked else 24)

@@ -139,6 +139,16 @@ def test_the_budget_does_not_keep_the_access_of_leavers(stage, monkeypatch, spec
 
 
 @pytest.mark.e2e
+def test_the_budget_does_not_keep_a_removed_group_whose_namespaces_no_other_group_selects(stage, monkeypatch):
+    monkeypatch.setattr("policy.removal.budget.FLOOR", 1)
+    stage.manager(patience=0.01)
+    staying = group(binding("carol", name="others"), namespaceNames={"include": [stage.name("n0")]})
+    parent, _, *spaces = distribute(stage, staying, group(binding("alice")), count=3)
+    stage.ready(stage.edit(parent, resources=[staying]))
+    assert [subjects(stage, space) for space in spaces] == [None, None]
+
+
+@pytest.mark.e2e
 def test_the_budget_keeps_access_only_while_its_namespace_is_deselected(stage, monkeypatch):
     monkeypatch.setattr("policy.removal.budget.FLOOR", 1)
     stage.manager(patience=0.01)

@@ -1,0 +1,47 @@
+"""Finds the groups of a parent's present spec to which a recorded target may belong, without rendering them."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import cached_property
+
+from apis.intent import Group
+from apis.kind import Parent
+from apis.problems import Invalid
+from apis.record import Record
+from policy.plan.mentions import Mention, Mentions
+
+
+@dataclass(frozen=True)
+class SpecGroups:
+    """The groups of one parent."""
+
+    parent: Parent
+
+    @cached_property
+    def all(self) -> tuple[Group, ...]:
+        """There are none if the spec is invalid."""
+        try:
+            return tuple(self.parent.intent().groups)
+        except Invalid:  # the status reports it, and the recorded policies still apply
+            return ()
+
+    @cached_property
+    def _mentions(self) -> list[Mentions]:
+        return list(map(Mentions, self.all))
+
+    def of(self, record: Record) -> list[Group]:
+        """The group with the recorded name, or else those that name the target most clearly."""
+        if named := [group for group in self.all if record.group_id and group.name == record.group_id]:
+            return named
+        found = [mentions(record.key) for mentions in self._mentions]
+        clearest = max(Mention.PATTERN, *found) if found else None
+        return [group for group, mention in zip(self.all, found, strict=True) if mention == clearest]
+
+
+def deselections(parent: Parent, has_left: Callable[[Record], bool]) -> Callable[[Record], bool]:
+    """A function that tests whether a target has only lost its namespace, as after a mistake in a selector.
+
+    A target whose group is removed has left the manifest, even if no other group selects its namespace.
+    """
+    groups = SpecGroups(parent)
+    return lambda record: has_left(record) and (not groups.all or bool(groups.of(record)))
