@@ -60,8 +60,9 @@ def test_the_first_apply_waits_for_health_and_the_interval(stage):
     assert fleet.values() == "- - - 1"
 
     later(manager, minutes=10)
+    eventually(lambda: fleet.values() == "1 1 - 1")  # a timer starts the reconcile that applies a saved wave
+    manager.idle()
     shows(stage, parent, "Progressing", "wave 2 of 3; waiting for 2 targets")
-    assert fleet.values() == "1 1 - 1"
     stage.edit(parent, rollout={"interval": "50ms"})
     for space in fleet.spaces[:3]:
         report(stage, space)
