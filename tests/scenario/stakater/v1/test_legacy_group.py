@@ -76,7 +76,7 @@ def test_a_tenants_labelled_namespaces_have_the_mandatory_instance(stage: Templa
     instance = ref(API_VERSION, "TemplateInstance", name) | {"spec": {"template": name, "sync": True}}
     mandatory = stage.global_resource(
         "mandatory",
-        group(instance, namespaceSelector=labelled(kind="build")),
+        group(instance, namespaceSelector=labelled(kind="build"), policy={"disposable": True}),
         scope="Namespace",
         tenantSelector=labelled(mandatory=stage.mark),
     )
