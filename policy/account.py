@@ -154,7 +154,8 @@ def impersonation_denial(account: Identity, home: str, accounts: Accounts, field
         allow = "grant it the verbs get and impersonate on that ServiceAccount (chart value `impersonation`)"
     if accounts.enforced:
         allow = f"restart `copyhold up` with --may-impersonate {named}"
-    remedy = f"{other} and run `copyhold apply`, or {allow}" if other else allow
+    rename = f"{other} and run `copyhold apply`" if other else ""
+    remedy = rename if rename and account.name == "default" else ", or ".join(filter(None, (rename, allow)))
     return advised(f"the controller may not impersonate ServiceAccount {named}", remedy)
 
 
