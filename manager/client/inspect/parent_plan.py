@@ -120,7 +120,11 @@ class ParentPlan:
             map(is_binding, prediction.records)
         )
         if can_render:
-            proposal = await only_access(prediction, await self._propose(prediction, Reads()), self._request, problem.reason)
+            try:
+                rendered = await self._propose(prediction, Reads())
+            except Problem as further:
+                return await self._despite(further, prediction)
+            proposal = await only_access(prediction, rendered, self._request, problem.reason)
         else:
             proposal = await propose_outside(prediction.plan_ctx, parent, prediction.records, self._request)
         if not proposal.plan.decisions:
