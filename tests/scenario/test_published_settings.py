@@ -25,8 +25,8 @@ pytestmark = pytest.mark.e2e
 SETTINGS = ref("v1", "ConfigMap", "copyhold-settings", NAMESPACE)
 USERS = {
     "administrator": ("cluster-admin",),
-    "platform": ("copyhold-platform", "view"),
-    "capsule-platform": ("copyhold-platform", "view", "copyhold-capsule-tenants"),
+    "platform": ("copyhold-platform", "copyhold-auditor", "view"),
+    "capsule-platform": ("copyhold-platform", "copyhold-auditor", "view", "copyhold-capsule-tenants"),
 }
 TUTORIAL = (ROOT / "docs/tutorials/helm-install.md").read_text()
 FILES = dict(re.findall(r'```yaml title="(.+?)"\n(.*?)```', TUTORIAL, re.DOTALL))
@@ -87,12 +87,11 @@ def cluster(installation: Place) -> Iterator[Place]:
 @pytest.mark.soak
 def test_plan_of_the_tutorials_quota_uses_the_default_service_account(cluster: Place) -> None:
     start(cluster, "copyhold")
-    roles = call(cluster, "administrator", "rbac", "-f", "-")
-    assert (roles.exit_code, "distributor" in roles.output) == (0, True), roles.output
     for user in ("administrator", "platform"):
         planned = call(cluster, user, "plan", "-f", "-")
         assert (planned.exit_code, "solar-dev/default-quota" in planned.stdout) == (2, True), f"{user}: {planned.output}"
         assert "--default-service-account" not in planned.output
+        assert f"{NAMESPACE}/distributor" in planned.stdout
     apply_quota(cluster, "solar-dev")
 
 

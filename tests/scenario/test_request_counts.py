@@ -84,7 +84,8 @@ def test_a_removal_takes_hardly_more_than_one_request(private_stage, namespaces,
     tenant = stage.tenant(of=stage.mark)
     for number in range(namespaces):
         stage.namespace(f"n{number}", tenant)
-    groups = group(*settings(17), binding("alice"), binding("robot", name="robot")), group(config_map("data"), policy=ONCE)
+    data = group(config_map("data"), policy=ONCE | {"disposable": True})
+    groups = group(*settings(17), binding("alice"), binding("robot", name="robot")), data
     parent = for_tenant(stage, "owner", *groups)
     stage.ready(parent, timeout=300)
 

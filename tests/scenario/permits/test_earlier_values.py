@@ -327,14 +327,15 @@ def test_a_tenant_cannot_keep_an_added_field_that_only_the_permit_protects(permi
 @pytest.mark.parametrize("server", [REAL], indirect=True)
 @pytest.mark.parametrize("writer", ["kubectl", "parent"])
 def test_a_tenant_that_fills_the_object_to_the_limit_of_etcd_prolongs_nothing(permits, writer):
-    it, stage = Baseline(permits), permits.stage
+    """Admission limits the metadata only of a protected object."""
+    it, stage = Baseline(permits, protect=False), permits.stage
     settings = config_map("settings", {"level": "long" * 500}, permits.home)
     if writer == "parent":
         it.render(settings)
         stage.ready(it.parent)
     else:
         stage.create(settings)
-    permit = given(permits, offer(permits, config_map("settings", {"level": "all", "trace": "on"})))
+    permit = given(permits, offer(permits, config_map("settings", {"level": "all", "trace": "on"}), protect=False))
 
     def fill(size):
         names = (f"{'a' * 60}.{'b' * 60}.{'c' * 60}.example.com/n{number:05}" for number in range(size))
