@@ -74,6 +74,14 @@ def unit_for(intent: Intent, key: Key) -> str:
     return key.namespace if intent.scope.kind in BY_NAMESPACE else ""
 
 
+def may_name_subject(group: Group, name: str) -> bool:
+    """Whether a binding of the group may have a subject with this name."""
+    if "subjects" in group.template or any(query.kind.endswith("Binding") for query in group.copies):
+        return True
+    lists = [target["subjects"] for target in (*group.targets, *group.rendered) if target.get("subjects")]
+    return any(not isinstance(each, list) or any(_fits(text_at(one, "name"), name) for one in each) for each in lists)
+
+
 def _fits(template: str, text: str) -> bool:
     """Whether a string with expressions may render to this text. An empty string matches any text."""
     start, *rest = _EXPRESSIONS.split(template)

@@ -19,7 +19,7 @@ from policy.plan.messages.failures import some
 from policy.plan.subjects import Person, Replacements, Subjects, granted, names_in
 from policy.removal.evidence import InventoryView
 from policy.removal.handover import SHORT_WAIT
-from policy.removal.spec_groups import deselections
+from policy.removal.spec_groups import SpecGroups, deselections
 
 MAX_PEOPLE = 20
 """How many people a message names for one cause."""
@@ -31,7 +31,7 @@ _WAITS = {
     Reason.NAMESPACE_CORDONED: "Capsule has cordoned the namespace: uncordon its Tenant",
     Reason.PRUNE_BLOCKED: (
         "the namespace is deselected, and the delete budget blocks the removal: "
-        "confirm it with the digest in the condition PruneBlocked"
+        "select it again, or confirm the removal as the condition PruneBlocked says"
     ),
     Reason.ROLLOUT_PENDING: (
         "the change waits for its wave: set policy.rollout: Immediate in its group; "
@@ -93,6 +93,10 @@ class AccessRule:
     def _is_deselected(self) -> Callable[[Record], bool]:
         return deselections(self.inventory.parent, self.has_left)
 
+    @cached_property
+    def _groups(self) -> SpecGroups:
+        return SpecGroups(self.inventory.parent)
+
     def concerns(self, decision: Decision) -> bool:
         """Whether a binding may still grant access that the parent has withdrawn."""
         item = decision.item
@@ -137,7 +141,9 @@ class AccessRule:
         if not decision.item.known and cause not in _WAITS:
             cause = Reason.UNRESOLVED
         if cause in _WAITS and (cause != Reason.PRUNE_BLOCKED or self._is_deselected(record)):
-            return Verdict(waiting=Revocation(withdrawn, cause, _WAITS[cause]))
+            can_end = cause == Reason.PRUNE_BLOCKED and bool(record.people or not owned_by_client)
+            leavers = frozenset(person for person in withdrawn if can_end and not self._groups.may_name(person.name))
+            return Verdict(leavers, Revocation(withdrawn - leavers, cause, _WAITS[cause]) if withdrawn - leavers else None)
         if decision.item.desired is None and (why := self.why_reserved(record)):
             remedy = "confirm the removal with the digest in the condition PruneBlocked"
             return Verdict(waiting=Revocation(withdrawn, Reason.CONFIRMATION_PENDING, f"{why}: {remedy}"))

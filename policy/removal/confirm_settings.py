@@ -12,6 +12,7 @@ from policy.removal.spec_groups import SpecGroups
 
 _OWN_GROUP = "its group has policy.confirmDeletion"
 _DATA = "it may contain data, and was not applied with policy.disposable"
+_NO_LONGER_DISPOSABLE = "it may contain data, and policy.disposable has been removed from the spec"
 
 
 @dataclass(frozen=True)
@@ -40,14 +41,14 @@ class ConfirmSettings:
         if self.is_disposable(record):
             return ""
         if self.parent.traits.is_resource and has_data(record):
-            return _DATA
+            return _NO_LONGER_DISPOSABLE if record.policy.disposable else _DATA
         return self._why_in_spec(record) if self._has_confirming_group and not has_ended(record.policy, now) else ""
 
     def is_disposable(self, record: Record) -> bool:
         """`disposable` counts once it is recorded. Its removal from the group counts at once, as in a cordoned parent."""
         if not record.policy.disposable:
             return False
-        groups = self._groups.of(record)
+        groups = self._groups.of(record) or self._groups.unnamed_for(record)
         return not groups or any(group.policy.disposable for group in groups)
 
     def _why_in_spec(self, record: Record) -> str:

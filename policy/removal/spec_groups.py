@@ -1,14 +1,15 @@
 """Finds the groups of a parent's present spec to which a recorded target may belong, without rendering them."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cache, cached_property
 
-from apis.intent import Group
+from apis.intent import Group, Intent
 from apis.kind import Parent
 from apis.problems import Invalid
 from apis.record import Record
-from policy.plan.mentions import Mention, Mentions
+from policy.plan.groups import is_named
+from policy.plan.mentions import Mention, Mentions, may_name_subject
 
 
 @dataclass(frozen=True)
@@ -18,12 +19,16 @@ class SpecGroups:
     parent: Parent
 
     @cached_property
-    def all(self) -> tuple[Group, ...]:
-        """There are none if the spec is invalid."""
+    def _intent(self) -> Intent | None:
         try:
-            return tuple(self.parent.intent().groups)
+            return self.parent.intent()
         except Invalid:  # the status reports it, and the recorded policies still apply
-            return ()
+            return None
+
+    @property
+    def all(self) -> Sequence[Group]:
+        """There are none if the spec is invalid."""
+        return self._intent.groups if self._intent else ()
 
     @cached_property
     def _mentions(self) -> list[Mentions]:
@@ -36,6 +41,17 @@ class SpecGroups:
         found = [mentions(record.key) for mentions in self._mentions]
         clearest = max(Mention.PATTERN, *found) if found else None
         return [group for group, mention in zip(self.all, found, strict=True) if mention == clearest]
+
+    def unnamed_for(self, record: Record) -> list[Group]:
+        """The groups without a name, from any of which the target may have been removed, unless its group had a name."""
+        if self._intent is None or (record.group_id and not self._intent.rollout):  # a rollout also records digests
+            return []
+        return [group for position, group in enumerate(self.all) if not is_named(group, position)]
+
+    @cached_property
+    def may_name(self) -> Callable[[str], bool]:
+        """A function that tests whether the name of a user or a group may still be in the spec."""
+        return cache(lambda name: not self.all or any(may_name_subject(group, name) for group in self.all))
 
 
 def deselections(parent: Parent, has_left: Callable[[Record], bool]) -> Callable[[Record], bool]:

@@ -149,6 +149,19 @@ def test_the_budget_does_not_keep_a_removed_group_whose_namespaces_no_other_grou
 
 
 @pytest.mark.e2e
+def test_the_budget_keeps_nobody_in_a_deselected_namespace_who_has_left_the_spec(stage, monkeypatch):
+    monkeypatch.setattr("policy.removal.budget.FLOOR", 1)
+    stage.manager(patience=0.01)
+    parent, *spaces = distribute(stage, group(binding("alice", "bob"), OTHER), count=2)
+    stage.edit(parent, resources=[group(binding("bob"), OTHER, namespaceNames={"include": ["typo"]})])
+    eventually(lambda: [subjects(stage, space) for space in spaces] == [["bob"], ["bob"]])
+    assert "alice" not in reports(stage, parent, "RevocationPending", "the access of User bob")
+
+    stage.edit(parent, resources=[group(binding("carol"), OTHER, namespaceNames={"include": ["other-team"]})])
+    eventually(lambda: [subjects(stage, space) for space in spaces] == [[], []])
+
+
+@pytest.mark.e2e
 def test_the_budget_keeps_access_only_while_its_namespace_is_deselected(stage, monkeypatch):
     monkeypatch.setattr("policy.removal.budget.FLOOR", 1)
     stage.manager(patience=0.01)
