@@ -92,6 +92,7 @@ def test_parents_keep_their_targets_and_go_on(realserver, helm, release, tmp_pat
         install(site, helm, way, release / "deploy")
         with installed_controller(own.access, api, tmp_path / "old", release):
             parent = populate(site, "copyhold-accounts" if is_production else "platform")
+            eventually(lambda: api.get(ref("v1", "ConfigMap", "copyhold-settings", NAMESPACE)).expect(200))  # `status` reads it
             if is_production:
                 api.merge_patch(parent, {"spec": {"resources": [COPY]}}).expect(200)
                 eventually(lambda: waits_for_confirmation(site, parent))

@@ -34,7 +34,8 @@ def test_a_new_installation_continues_with_the_parents_and_their_generated_value
             manager = stage.manager()
             generated = config_map("generated", {"password": "{{ random_string(24) }}"}, stage.home)
             dropped, output = (config_map(name, namespace=stage.home) for name in ("dropped", "output"))
-            parent = stage.global_resource("once", group(generated, policy={"condition": "object == null"}), scope="None")
+            once = {"condition": "object == null", "disposable": True}
+            parent = stage.global_resource("once", group(generated, policy=once), scope="None")
             ending = stage.global_resource("ending", group(dropped), scope="None")
             template = stage.v2_template("app", stage.home, settings("output"), sync={"mode": "revert"})
             instance = stage.phase(stage.v2_instance("app", template, stage.home))

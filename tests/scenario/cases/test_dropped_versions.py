@@ -82,7 +82,7 @@ def test_a_source_in_the_dropped_version_is_reported_and_keeps_its_targets(stage
 @pytest.mark.parametrize("how", ["pruned", "finalized"])
 def test_records_of_the_dropped_version_are_removed_released_and_orphaned(stage: Stage, drop: Drop, how: str) -> None:
     """The controller starts after the change, and knows the kind only from the records."""
-    policies = {"removed": {}, "orphaned": {"deletion": "Orphan"}, "released": {"creation": "Merge"}}
+    policies = {"removed": {"disposable": True}, "orphaned": {"deletion": "Orphan"}, "released": {"creation": "Merge"}}
     stage.create(widget(stage, "released", {"b": "theirs"}, stage.home))
     groups = [group(widget(stage, name, {"a": "1"}, stage.home, version=OLD), policy=each) for name, each in policies.items()]
     rest = group(config_map("stays", {}, stage.home))

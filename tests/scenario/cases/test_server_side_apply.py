@@ -201,7 +201,7 @@ def test_object_applied_in_a_removed_version_is_updated_and_deleted(stage: Stage
     newest = definition(stage, version("v1"))
     stage.api.merge_patch(made, {"spec": {"versions": newest["spec"]["versions"]}}).expect(200)
     eventually(lambda: stage.api.request("GET", f"/apis/{stage.mark}.test/v1alpha1/widgets").status == 404)
-    stage.edit(parent, resources=[group(widget(stage, "w", {"a": "2"}, stage.home))])
+    stage.edit(parent, resources=[group(widget(stage, "w", {"a": "2"}, stage.home), policy={"disposable": True})])
     stage.ready(parent)
     after = stage.read(before)
     assert (after["metadata"]["uid"], after["spec"]) == (before["metadata"]["uid"], {"a": "2"})
@@ -212,7 +212,8 @@ def test_object_applied_in_a_removed_version_is_updated_and_deleted(stage: Stage
 def test_parent_can_be_deleted_although_the_recorded_version_is_removed(stage: Stage) -> None:
     made = install(stage, definition(stage, version("v1alpha1", storage=False), version("v1")))
     stage.manager()
-    parent = _none(stage, "versions", group(widget(stage, "w", {"a": "1"}, stage.home, version="v1alpha1")))
+    old = widget(stage, "w", {"a": "1"}, stage.home, version="v1alpha1")
+    parent = _none(stage, "versions", group(old, policy={"disposable": True}))
     stage.ready(parent)
     target = stage.there(widget(stage, "w", {}, stage.home))
     stage.api.merge_patch(made, {"spec": {"versions": [version("v1")]}}).expect(200)

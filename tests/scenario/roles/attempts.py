@@ -277,7 +277,8 @@ def join_or_leave_a_tenant(scene: Scene, user: User, route: Route) -> None:
     leaves = named(ref("v1", "Namespace", scene.home), labels={TENANT_LABEL: stage.tenant(fresh("wind"))})
     with scene.unchanged(joins, leaves):
         for target in (joins, leaves):
-            user.tries(route, target).fails("cluster-scoped" if route in (TENANT_RESOURCE, LOCAL_PERMIT) else "verb assign")
+            is_confined = route in (TENANT_RESOURCE, LOCAL_PERMIT, V2_INSTANCE)
+            user.tries(route, target).fails("cluster-scoped" if is_confined else "verb assign")
         if route is DIRECT:
             user.sends(user.api.merge_patch(leaves, {"metadata": {"labels": {TENANT_LABEL: None}}})).fails("verb assign")
 

@@ -202,7 +202,7 @@ def test_v2_instance_cannot_change_a_protected_object_of_another_tenant(scene: S
     stage.ready(stage.tenant_resource("wind", other, group(target)))
     with scene.unchanged(target):
         for policy in V2_INSTANCE.policies:
-            tenant.tries(V2_INSTANCE, target | {"data": {"a": "solar"}}, policy=policy).fails(*PROTECTED)
+            tenant.tries(V2_INSTANCE, target | {"data": {"a": "solar"}}, policy=policy).fails("only in that Tenant")
 
 
 # Objects whose change opens a namespace, raises a limit or keeps access.
