@@ -84,7 +84,8 @@ def test_records_of_the_dropped_version_are_removed_released_and_orphaned(stage:
     """The controller starts after the change, and knows the kind only from the records."""
     policies = {"removed": {"disposable": True}, "orphaned": {"deletion": "Orphan"}, "released": {"creation": "Merge"}}
     stage.create(widget(stage, "released", {"b": "theirs"}, stage.home))
-    groups = [group(widget(stage, name, {"a": "1"}, stage.home, version=OLD), policy=each) for name, each in policies.items()]
+    widgets = {name: widget(stage, name, {"a": "1"}, stage.home, version=OLD) for name in policies}
+    groups = [group(widgets[name], name=name, policy=each) for name, each in policies.items()]
     rest = group(config_map("stays", {}, stage.home))
     with stage.stopped_manager():
         parent = stage.global_resource("widgets", rest, *groups, scope="None")

@@ -263,7 +263,7 @@ def test_crd_target_is_written_once(stage: Stage) -> None:
     """The server reorders a CRD and adds defaults to it."""
     manager = stage.manager()
     wanted = definition(stage, version(spec={"type": "object", "properties": {"ports": PORTS}}))
-    parent = _none(stage, "defines", group(wanted))
+    parent = _none(stage, "defines", group(wanted, policy={"disposable": True}))
     stage.ready(parent)
     stage.established(wanted)
     look_again(stage, manager, parent)

@@ -12,8 +12,8 @@ from tests.scenario.remedies.commands import Run, run
 from tests.scenario.remedies.records import delete_as_advised, lose_a_target_record
 from tests.scenario.remedies.rows import X, Y, in_a
 from tests.scenario.remedies.scene import GLOBAL, LOCAL, Scene
-from tests.support.api import Manifest, eventually, ref
-from tests.support.edits import MISSING, OLD, ORPHAN, OTHER, Edits
+from tests.support.api import Manifest, eventually
+from tests.support.edits import OLD, ORPHAN, Edits
 from tests.support.faults import Faulty, fail
 from tests.support.stage import Stage, config_map, group
 
@@ -87,20 +87,18 @@ def test_a_parent_without_its_target_record_is_replaced(
     ("advice", "stays"), [("correct that", True), ("Orphan to keep it", True), ("Remove to delete it", False)]
 )
 def test_advice_works_for_a_target_that_may_belong_to_an_orphan_group(stage: Stage, advice: str, stays: bool) -> None:
-    it, opaque = Edits(stage), {"template": "apiVersion: v1\nkind: Config{{ 'Map' }}\nmetadata: {name: old}"}
-    stage.grant_for([group(OLD)])  # `copyhold rbac` cannot see a computed kind
-    parent = it.parent("a", opaque, group(OTHER))
-    uid, failing = it.uid(OLD), opaque | {"context": MISSING}
-    stage.edit(parent, resources=[failing | {"policy": ORPHAN}, group(OTHER)])
-    stage.api.delete(parent).expect(200, 202)
+    it, elsewhere = Edits(stage), group(OLD, namespaceNames={"include": ["elsewhere"]})
+    parent = it.parent("a", group(OLD), elsewhere)
+    uid, orphaning = it.uid(OLD), group(OLD, policy=ORPHAN)
+    stage.edit(parent, resources=[orphaning, elsewhere], tenantSelector={"matchLabels": {"of": "none"}})
     it.reports(parent, OLD, "OrphanUnmatched")
     assert advice in str(stage.read(parent)["status"])
     if advice == "correct that":
-        stage.create(ref("v1", "Secret", "missing", it.space))
+        stage.edit(parent, resources=[orphaning])
     else:
         policy = {"policy": {"deletion": advice.split()[0]}}
-        stage.edit(parent, resources=[failing | policy, group(OTHER) | policy])
-    stage.gone(parent, timeout=40)
+        stage.edit(parent, resources=[orphaning | policy, elsewhere | policy])
+    eventually(lambda: not stage.items(parent), timeout=40)
     eventually(lambda: it.uid(OLD) == (uid if stays else None), timeout=10)
 
 
