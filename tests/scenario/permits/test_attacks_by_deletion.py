@@ -190,7 +190,7 @@ def lonely(place: Place) -> Iterator[Place]:
     before = place.api.get(definition).expect(200).body
     place.end()
     try:
-        place.replica("--admission-url", "https://127.0.0.1:0").ready()
+        place.replica("--admission-url", "https://127.0.0.1:0", "--permit-keep-for=0s").ready()  # a retained permit keeps its CRD
         yield place
     finally:
         place.end()

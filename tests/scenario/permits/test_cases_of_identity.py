@@ -166,7 +166,7 @@ def test_controller_that_cannot_impersonate_reports_it_and_exits(permits: Permit
     weak = stage.service_account("weak")
     rules = stage.read(ref(f"{RBAC}/v1", "ClusterRole", "copyhold-manager"))["rules"]
     bound = [rule for rule in rules if "impersonate" in rule["verbs"]]
-    assert {plural for rule in bound for plural in rule["resources"]} == {"serviceaccounts", f"userextras/{PARENT_EXTRA}"}
+    assert {plural for rule in bound for plural in rule["resources"]} == {f"userextras/{PARENT_EXTRA}"}
     stage.grant(weak, bound, permits.home)
     kubeconfig = stage.access.kubeconfig(tmp_path / "weak", token=token_of(permits, "weak"))
     code, lines = failed_start(kubeconfig)
