@@ -17,13 +17,12 @@ def group_refs(intent: Intent) -> list[GroupRef]:
     refs = []
     for position, group in enumerate(intent.groups):
         can_roll_out = group.instance is None and not group.rendered
-        has_id = intent.rollout or (can_roll_out and is_named(group, position))
+        has_id = intent.rollout or (can_roll_out and _is_named(group, position))
         refs.append(GroupRef(_path(group, position), _id(group, position) if has_id else ""))
     return refs
 
 
-def is_named(group: Group, position: int) -> bool:
-    """Whether the user has named the group."""
+def _is_named(group: Group, position: int) -> bool:
     return group.name not in ("", f"resources[{position}]")
 
 
@@ -35,7 +34,7 @@ def _path(group: Group, position: int) -> str:
 
 
 def _id(group: Group, position: int) -> str:
-    return group.name if is_named(group, position) else content_digest(group)
+    return group.name if _is_named(group, position) else content_digest(group)
 
 
 def content_digest(group: Group) -> str:

@@ -12,7 +12,7 @@ from policy.removal.spec_groups import SpecGroups
 
 _OWN_GROUP = "its group has policy.confirmDeletion"
 _DATA = "it may contain data, and was not applied with policy.disposable"
-_NO_LONGER_DISPOSABLE = "it may contain data, and policy.disposable has been removed from the spec"
+_NO_LONGER_DISPOSABLE = "it may contain data, and its group no longer has policy.disposable"
 
 
 @dataclass(frozen=True)
@@ -48,7 +48,7 @@ class ConfirmSettings:
         """`disposable` counts once it is recorded. Its removal from the group counts at once, as in a cordoned parent."""
         if not record.policy.disposable:
             return False
-        groups = self._groups.of(record) or self._groups.unnamed_for(record)
+        groups = self._groups.of(record)
         return not groups or any(group.policy.disposable for group in groups)
 
     def _why_in_spec(self, record: Record) -> str:

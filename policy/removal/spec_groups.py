@@ -1,14 +1,13 @@
 """Finds the groups of a parent's present spec to which a recorded target may belong, without rendering them."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cache, cached_property
 
-from apis.intent import Group, Intent
+from apis.intent import Group
 from apis.kind import Parent
 from apis.problems import Invalid
 from apis.record import Record
-from policy.plan.groups import is_named
 from policy.plan.mentions import Mention, Mentions, may_name_subject
 
 
@@ -19,16 +18,12 @@ class SpecGroups:
     parent: Parent
 
     @cached_property
-    def _intent(self) -> Intent | None:
-        try:
-            return self.parent.intent()
-        except Invalid:  # the status reports it, and the recorded policies still apply
-            return None
-
-    @property
-    def all(self) -> Sequence[Group]:
+    def all(self) -> tuple[Group, ...]:
         """There are none if the spec is invalid."""
-        return self._intent.groups if self._intent else ()
+        try:
+            return tuple(self.parent.intent().groups)
+        except Invalid:  # the status reports it, and the recorded policies still apply
+            return ()
 
     @cached_property
     def _mentions(self) -> list[Mentions]:
@@ -41,12 +36,6 @@ class SpecGroups:
         found = [mentions(record.key) for mentions in self._mentions]
         clearest = max(Mention.PATTERN, *found) if found else None
         return [group for group, mention in zip(self.all, found, strict=True) if mention == clearest]
-
-    def unnamed_for(self, record: Record) -> list[Group]:
-        """The groups without a name, from any of which the target may have been removed, unless its group had a name."""
-        if self._intent is None or (record.group_id and not self._intent.rollout):  # a rollout also records digests
-            return []
-        return [group for position, group in enumerate(self.all) if not is_named(group, position)]
 
     @cached_property
     def may_name(self) -> Callable[[str], bool]:

@@ -10,15 +10,11 @@ from policy.removal.gates import GATES, judge
 from tests.support.build import OWNER, parent
 from tests.support.policy.tenancy import WORLD
 from tests.support.pruning import NOW
-from tests.support.stage import config_map, group
-
-DISPOSABLE_SPEC = {"resources": [group(config_map("settings"), policy={"disposable": True})]}
-"""A spec with which the record decides whether data is disposable."""
 
 
 def evidence(claims=(), contents=(), **fields):
     """The keywords are the fields of Evidence, InventoryView and Applies."""
-    inventory = InventoryView(parent(spec=DISPOSABLE_SPEC), RecordIndex(), (), {})
+    inventory = InventoryView(parent(), RecordIndex(), (), {})
     inventory = inventory._replace(**{name: fields.pop(name) for name in InventoryView._fields if name in fields})
     applies = NO_APPLIES._replace(**{name: fields.pop(name) for name in Applies._fields if name in fields})
     return Evidence(

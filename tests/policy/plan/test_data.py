@@ -25,7 +25,7 @@ from policy.removal.containers import (
     why_unrecorded_stays,
 )
 from tests.support.build import ME, OTHER, OWNER, applied, hold, item, live, parent, policy, record, stored, want
-from tests.support.evidence import DISPOSABLE_SPEC, after_gates
+from tests.support.evidence import after_gates
 from tests.support.policy.data import CLAIM, SPACE, removal
 from tests.support.policy.tenancy import WORLD
 from tests.support.pruning import ENDED, NOW, permit
@@ -84,12 +84,7 @@ def test_the_contents_and_the_confirmation_decide_a_deletion(stays, confirms, co
         (record(CLAIM), rule(group(CLAIM.manifest, policy=DISPOSE)), True),
         (record(CLAIM, policy=DISPOSABLE), rule(), False),
         (record(CLAIM, policy=DISPOSABLE), rule(group(CLAIM.manifest, policy=DISPOSE)), False),
-        (record(CLAIM, policy=DISPOSABLE), rule(group(config_map("other"), policy=CONFIRM)), True),
-        (record(CLAIM, policy=DISPOSABLE), rule(group(config_map("other"))), True),
-        (record(CLAIM, policy=DISPOSABLE), rule(group(config_map("x")), group(config_map("y"), policy=DISPOSE)), False),
-        (record(CLAIM, policy=DISPOSABLE), rule(group(config_map("x")), group(config_map("y"), name="a", policy=DISPOSE)), True),
-        (record(CLAIM, policy=DISPOSABLE), rule(group(config_map("other"), name="a")), False),
-        (record(CLAIM, policy=DISPOSABLE, group_id="a"), rule(group(config_map("other"))), False),
+        (record(CLAIM, policy=DISPOSABLE), rule(group(config_map("other"), policy=CONFIRM)), False),
         (record(CLAIM, policy=DISPOSABLE), rule(group(CLAIM.manifest)), True),
         (record(CLAIM, policy=DISPOSABLE, group_id="a"), rule(group(config_map("other"), name="a")), True),
         (record(policy=CONFIRMING), rule(group(config_map("settings"))), True),
@@ -255,7 +250,7 @@ def test_protected_data_gets_a_label_if_another_parent_could_delete_it(recorded,
 )
 def test_older_data_needs_a_confirmation_unless_kubernetes_deletes_it_with_the_parent(recorded, past, deleted, reason):
     plan = Plan(OWNER, (decide(item(None, replace(live(hold()), **past), recorded), OWNER),))
-    assert after_gates(plan, parent=parent(spec=DISPOSABLE_SPEC, deletionTimestamp=deleted)).reason == reason
+    assert after_gates(plan, parent=parent(deletionTimestamp=deleted)).reason == reason
 
 
 def test_a_namespace_with_an_orphan_is_recorded_as_an_orphan_and_names_it():

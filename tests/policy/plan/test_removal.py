@@ -25,7 +25,7 @@ from policy.removal.evidence import Claim
 from policy.removal.orphaning import guess
 from policy.ssa.agreement import differences, disputed
 from tests.support.build import OWNER, hold, item, live, parent, record, ref, want
-from tests.support.evidence import DISPOSABLE_SPEC, after_gates
+from tests.support.evidence import after_gates
 from tests.support.policy.bindings import ALICE, BOB, binding
 from tests.support.policy.removal_guards import CASCADE_ORPHAN, index, judged
 from tests.support.policy.tenancy import WORLD, intent
@@ -257,9 +257,8 @@ def test_data_waits_two_minutes_for_its_source(seconds, verb):
     assert judged(first.item.record, now=NOW + timedelta(seconds=seconds)).verb == verb
 
 
-@pytest.mark.parametrize(("confirmed", "deleted"), [(Reason.PRUNE_BLOCKED, None), ("", ENDED)])
-def test_a_confirmation_or_the_deletion_of_the_parent_ends_the_wait_for_a_source(confirmed, deleted):
-    owner = parent(spec=DISPOSABLE_SPEC, deletionTimestamp=deleted)
+@pytest.mark.parametrize(("confirmed", "owner"), [(Reason.PRUNE_BLOCKED, parent()), ("", parent(deletionTimestamp=ENDED))])
+def test_a_confirmation_or_the_deletion_of_the_parent_ends_the_wait_for_a_source(confirmed, owner):
     assert judged(record(VOLUME, change=PendingChange(5, missing=ENDED, confirmed=confirmed)), parent=owner).verb == Verb.REMOVE
 
 
