@@ -73,15 +73,16 @@ def _seconds(context: click.Context, param: click.Parameter, text: str) -> float
 
 
 def _retention(context: click.Context, param: click.Parameter, text: str) -> str:
-    """Accept a value of `keepFor`, or an empty string for the default."""
-    from apis.copyhold.duration import validate_extended
+    """Accept a value of `keepFor`, or an empty string for the default. Zero gives "": a permit that ends early is not kept."""
+    from apis.copyhold.duration import extended_seconds, validate_extended
 
     if len(text) > 32:
         raise click.BadParameter("write a duration of at most 32 characters, such as 90d", context, param)
     try:
-        return validate_extended(text or PERMIT_KEEP_FOR)
+        keep_for = validate_extended(text or PERMIT_KEEP_FOR)
     except ValueError as error:
         raise click.BadParameter(f"{text!r} is not a duration such as 90d, 12w or 48h", context, param) from error
+    return keep_for if extended_seconds(keep_for) else ""
 
 
 def _lease_option(name: str, default: str, text: str) -> Callable[[Callable[..., Any]], Callable[..., Any]]:

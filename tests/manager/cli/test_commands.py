@@ -218,7 +218,7 @@ def test_run_takes_the_names_of_notification_secrets(started: list[Any]) -> None
 def test_run_takes_only_a_duration_as_the_default_retention(started: list[Any]) -> None:
     for wrong in ("90", "soon", "-1h", "1s" * 17):
         assert (call("run", f"--permit-keep-for={wrong}").exit_code, started) == (2, [])
-    for given, kept in (("30d", "30d"), ("", "90d")):
+    for given, kept in (("30d", "30d"), ("", "90d"), ("0s", "")):
         assert call("run", f"--permit-keep-for={given}").exit_code == 0
         assert started[-1].controller.permit_keep_for == kept
 
