@@ -13,6 +13,7 @@ spec:
     namespaceSelector:
       matchLabels:
         kind: build
+    policy: {disposable: true}
     targets:
     - apiVersion: tenantoperator.stakater.com/v1alpha1
       kind: TemplateInstance

@@ -86,7 +86,7 @@ def test_a_page_works_on_a_new_cluster(page: str, production: Access, environmen
 
 def test_the_recipes_work_in_an_installation(production: Access, environment: dict[str, str], tmp_path: Path) -> None:
     with terminal_for(production, environment, tmp_path) as terminal:
-        follow_recipes(terminal, production=True)
+        follow_recipes(terminal)
 
 
 def test_the_controller_ends_an_exception_without_its_runner_and_changes_no_other_object(production: Access) -> None:

@@ -90,7 +90,7 @@ def test_recipes_work_with_only_the_permissions_from_copyhold_rbac(reader: Reade
     reader.output(INSTALL)
     reader.cluster.wait_for_rollout()
     reader.terminal.environment["PATH"] += os.pathsep + str(Path(sys.executable).parent)
-    follow_recipes(reader.terminal, production=True)
+    follow_recipes(reader.terminal)
 
 
 def test_the_roles_in_the_guides_are_sufficient(reader: Reader) -> None:

@@ -91,7 +91,7 @@ APPLICATION = [
 """Replaces the file that the page downloads."""
 
 
-def follow_recipes(terminal, *, production=False):
+def follow_recipes(terminal):
     """Run every command of the pages, and then delete the parents with the permissions that they have."""
     (terminal.folder / "deploy.yaml").write_bytes(b"\n---\n".join(map(orjson.dumps, APPLICATION)) + b"\n")
     [steps] = sections(PAGE + CLAIMS, whole=True)
@@ -104,7 +104,6 @@ def follow_recipes(terminal, *, production=False):
         terminal.run(step)
     terminal.run(Step("kubectl wait gtr --all --for=condition=Ready", (), 0))
     terminal.run(Step("kubectl delete gtr --all", (), 0))
-    if production:  # the generated password is data, which a deleted parent leaves behind
-        terminal.run(Step("copyhold confirm gtr/database --yes", (), 0))
+    terminal.run(Step("copyhold confirm gtr/database --yes", (), 0))  # a deleted parent leaves its generated password behind
     terminal.run(Step("kubectl get secrets,configmaps -A -l copyhold.dev/managed", ("No resources found",), 0))
     terminal.run(Step("kubectl get deployment/web -n shop -o name", ("deployment.apps/web",), 0))
