@@ -20,7 +20,7 @@ from manager.dryrun.files import parse
 from manager.kube.client import ApiCluster
 from manager.transport.client import Client
 from tests.realserver.access import Access
-from tests.support.api import Api
+from tests.support.api import Api, ref
 from tests.support.controller import endpoint
 from tests.support.controller_rbac import FOLDER
 from tests.support.docs.examples import FOLDERS, unhurried
@@ -30,6 +30,11 @@ from tests.support.timeouts import scaled
 ESSENTIAL = ("pull-secret", "permit-pod-reader")
 STEPS = {"rbac-account": 1}
 """How many steps run, if the later ones edit the hand-written role."""
+
+OWN_SECRETS = ref("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", "copyhold-controller-secrets") | {
+    "spec": {"matchConditions": [{"name": "not-an-example", "expression": "!request.namespace.startsWith('copyhold-test-')"}]}
+}
+"""The controller of an example keeps its own Secrets in a namespace that the shipped policy does not know."""
 
 
 def output_for(folder: Path) -> list[Manifest]:
@@ -76,6 +81,7 @@ def test_an_example_needs_only_the_printed_rbac(
         for _, manifest in parse("roles", (FOLDER / "role-namespace.yaml").read_text()):
             moved = manifest | {"metadata": manifest["metadata"] | {"namespace": webhook.namespace}}
             api.create(moved).expect(201, 409)
+        api.apply(OWN_SECRETS, manager="examples").expect(200)
         client = Client(endpoint(server))
         try:
             async with serve_webhook(webhook, ApiCluster(client), *others) as permits:
