@@ -101,7 +101,9 @@ class AccessRule:
         """Whether a binding may still grant access that the parent has withdrawn."""
         item = decision.item
         record = self.inventory.records.get(decision.key)
-        if record is None or not record.uid or record.gone or item.namespace_terminating:
+        if record is None or not record.uid or record.gone:
+            return False
+        if item.namespace_terminating and not (item.live and item.live.terminating):  # unless a finalizer keeps the binding
             return False
         if item.desired is not None or not item.known:
             return True

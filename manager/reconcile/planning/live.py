@@ -116,7 +116,7 @@ class LiveReader:
         return await read_metadata(self.reader, NAMESPACES, place, self.actor) is None
 
     def namespace_is_terminating(self, key: Key) -> bool:
-        """Whether the target's namespace is terminating. Nothing is written or deleted there."""
+        """Whether the target's namespace is terminating. Nothing is applied or deleted there."""
         return bool(key.namespace) and terminating(self.tenancy.namespaces.get(key.namespace))
 
     def other_parents(self, live: Live | None, manager: str) -> tuple[Holding, ...]:

@@ -2,7 +2,7 @@
 
 from apis.meta import CONFIRM_PRUNE
 from tests.model.stakes.ledger import MINUTE
-from tests.model.stakes.world import FLOOR
+from tests.model.stakes.world import FLOOR, HOME, LOCAL
 
 
 class AccessRule:
@@ -82,6 +82,8 @@ class AccessRule:
     def _is_withdrawn(self, key, person):
         ledger = self._ledger
         for word in self._owners(key):
+            if word == LOCAL and key.space == HOME and HOME in ledger.world.destroyed:  # its ServiceAccount is deleted too
+                return False
             managed = ledger.world.wanted(word, key) and ledger.snapshot.objects[key].owners
             orphaned = not managed and "orphan" in ledger.entry(word, key).ever
             if orphaned or self._grants(word, key, person):

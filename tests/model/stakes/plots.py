@@ -46,6 +46,7 @@ PLOTS = {
     ),
     "a binding gets another role": "add a team ann default; role a team edit; pin n2 team + role a team view",
     "the Tenant is deleted while a dependency fails": "add c team ann default; depend c b; vanish tenant",
+    "a finalizer keeps a binding in a deleted namespace": "add a team ann default; pin n2 team + destroy n2",
     "another role waits": "add a team ann confirm; cordon a + role a team edit; depend a b + uncordon a",
     "the bindings of two leavers exceed the budget": (
         "add a team ann default + add a team2 bob default + add a config 1 default; drop a team + drop a team2"
