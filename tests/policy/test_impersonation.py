@@ -49,6 +49,11 @@ def test_a_denial_names_the_service_accounts_that_work(home: str, accounts: Acco
     assert f": {remedy} " in impersonation_denial(Identity(home or "shop", "app"), home, accounts, "spec.serviceAccount")
 
 
+def test_a_denial_does_not_advise_to_allow_the_default_service_account() -> None:
+    message = impersonation_denial(Identity("blog", "default"), "blog", LIMITED, "spec.serviceAccount")
+    assert message.endswith("set spec.serviceAccount.name to copyhold-runner and run `copyhold apply`")
+
+
 def test_the_line_to_add_repeats_the_present_entries() -> None:
     line = line_to_allow(Identity("blog", "app"), LIMITED)
     assert line == 'serviceAccounts: ["*/copyhold-runner", "shop/deployer", "blog/app"]'
