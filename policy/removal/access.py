@@ -19,7 +19,7 @@ from policy.plan.messages.failures import some
 from policy.plan.subjects import Person, Replacements, Subjects, granted, names_in
 from policy.removal.evidence import InventoryView
 from policy.removal.handover import SHORT_WAIT
-from policy.removal.spec_groups import SpecGroups, deselections
+from policy.removal.spec_groups import SpecGroups
 
 MAX_PEOPLE = 20
 """How many people a message names for one cause."""
@@ -90,10 +90,6 @@ class AccessRule:
     why_reserved: Callable[[Record], str] = lambda _record: ""  # `Reservations.why_waiting`
 
     @cached_property
-    def _is_deselected(self) -> Callable[[Record], bool]:
-        return deselections(self.inventory.parent, self.has_left)
-
-    @cached_property
     def _groups(self) -> SpecGroups:
         return SpecGroups(self.inventory.parent)
 
@@ -142,7 +138,7 @@ class AccessRule:
             cause = Reason.ORPHAN_UNMATCHED
         if not decision.item.known and cause not in _WAITS:
             cause = Reason.UNRESOLVED
-        if cause in _WAITS and (cause != Reason.PRUNE_BLOCKED or self._is_deselected(record)):
+        if cause in _WAITS and (cause != Reason.PRUNE_BLOCKED or (self.has_left(record) and self._groups.may_have(record))):
             can_end = cause == Reason.PRUNE_BLOCKED and bool(record.people or not owned_by_client)
             leavers = frozenset(person for person in withdrawn if can_end and not self._groups.may_name(person.name))
             return Verdict(leavers, Revocation(withdrawn - leavers, cause, _WAITS[cause]) if withdrawn - leavers else None)

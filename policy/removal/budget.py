@@ -21,7 +21,7 @@ from policy.plan.records import settle
 from policy.plan.subjects import revokes_people
 from policy.record_index import RecordIndex, indexed
 from policy.removal.confirmations import confirm, confirm_command, how_to_confirm, is_confirmed
-from policy.removal.spec_groups import deselections
+from policy.removal.spec_groups import SpecGroups
 from policy.ssa.payload import digest_of
 
 WINDOW = 3600.0  # seconds
@@ -223,4 +223,5 @@ def within_budget(
     confirmed = parent.annotations.get(CONFIRM_PRUNE, "")
     expired = parent.status.get("expiredConfirmation", "")
     check = partial(limit, recent=recent, confirmed=confirmed, expired=expired, command=confirm_command(parent))
-    return check(plan, records, now=now.timestamp(), is_deselected=deselections(parent, has_left))
+    groups = SpecGroups(parent)
+    return check(plan, records, now=now.timestamp(), is_deselected=lambda record: has_left(record) and groups.may_have(record))

@@ -42,11 +42,9 @@ class SpecGroups:
         """A function that tests whether the name of a user or a group may still be in the spec."""
         return cache(lambda name: not self.all or any(may_name_subject(group, name) for group in self.all))
 
+    def may_have(self, record: Record) -> bool:
+        """Whether a target that has left the scope has only lost its namespace, as after a mistake in a selector.
 
-def deselections(parent: Parent, has_left: Callable[[Record], bool]) -> Callable[[Record], bool]:
-    """A function that tests whether a target has only lost its namespace, as after a mistake in a selector.
-
-    A target whose group is removed has left the manifest, even if no other group selects its namespace.
-    """
-    groups = SpecGroups(parent)
-    return lambda record: has_left(record) and (not groups.all or bool(groups.of(record)))
+        A target whose group is removed has left the manifest, even if no other group selects its namespace.
+        """
+        return not self.all or bool(self.of(record))
