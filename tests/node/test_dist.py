@@ -99,12 +99,14 @@ def test_a_finalizer_does_not_prolong_access_under_limited_impersonation(cluster
     eventually(lambda: not api.get(BINDING).expect(200).body.get("subjects"), timeout=30)
 
 
-def test_a_binding_loses_its_finalizer_if_its_runner_is_no_longer_allowed(cluster: Cluster, chart: Path) -> None:
+@pytest.mark.parametrize("may_bind", [True, False])
+def test_a_pinned_binding_ends_if_its_runner_is_no_longer_allowed(cluster: Cluster, chart: Path, *, may_bind: bool) -> None:
+    """With `bind`, the controller empties the binding. Otherwise, it removes the finalizer."""
     cluster.install(chart=chart)
     api = cluster.api
     populate(api)
     api.merge_patch(BINDING, {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
-    cluster.helm("upgrade", str(chart), "--set-json=impersonation.serviceAccounts=[]")
+    cluster.helm("upgrade", str(chart), "--set-json=impersonation.serviceAccounts=[]", f"--set=permits.bind={may_bind}")
     controller = f"system:serviceaccount:{NAMESPACE}:copyhold"
     eventually(
         lambda: (
@@ -113,7 +115,8 @@ def test_a_binding_loses_its_finalizer_if_its_runner_is_no_longer_allowed(cluste
     )
 
     cluster.copyhold("permit", "expire", "debug", "--namespace", HOME)
-    eventually(lambda: not exists(api, BINDING), timeout=30)
+    eventually(lambda: not api.get(BINDING).expect(200, 404).body.get("subjects"), timeout=30)
+    assert exists(api, BINDING) is may_bind
 
 
 def test_the_limited_controller_cannot_point_its_webhooks_at_other_kinds(cluster: Cluster, chart: Path) -> None:

@@ -60,7 +60,7 @@ def test_the_checklist_of_the_upgrade_keeps_the_targets_and_the_exception_ends(
     before = contents(api)
     assert bool(generated_roles(api)) is has_roles
 
-    cluster.helm("upgrade", str(chart), "--reset-then-reuse-values")
+    cluster.helm("upgrade", str(chart), "--reuse-values")
     cluster.wait_for_rollout()
     assert_copies(api, {"note": "bmV3"})
     assert_copies(api, before[1]["data"])

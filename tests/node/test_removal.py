@@ -80,6 +80,7 @@ def helm_no_hooks(cluster: Cluster) -> None:
 def kustomize(cluster: Cluster) -> None:
     """`kubectl delete -k` without `copyhold uninstall` before it."""
     cluster.kubectl(f"apply --server-side -f {DEPLOY}/crds")
+    cluster.kubectl(f"apply -f {DEPLOY}/accounts-namespace.yaml")
     cluster.kubectl(f"apply --server-side -k {DEPLOY}/manager")
     cluster.wait_for_rollout()
     populate(cluster.api)
