@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from functools import reduce
 from typing import Any
 
-from apis.meta import ACCOUNT_PREFIX, PARENT_PREFIX, Manifest
+from apis.meta import ACCOUNT_PREFIX, MANAGED, PARENT_PREFIX, Manifest
 from policy.kube import velero
 from policy.kube.deep_json import decode_json
 from policy.kube.timestamps import parse_time
@@ -166,8 +166,9 @@ def with_rebuilt_entry(found: Manifest, holder: str, former: str, manifest: Mani
         elif others := reduce(_without, keys, entry["fieldsV1"]):  # a patch has marked the object as left behind
             kept.append(entry | {"fieldsV1": others})
     kept = with_owned(kept, unknown_entry(version), unknown)
-    unowned = field_set(path for path in keys if all(below(entry, path) is None for entry in kept))
-    return with_owned(kept, own_entry(holder, version), union(inherited, unowned))
+    # All parents share MANAGED. Otherwise, the release of another one could remove it before this one has applied.
+    marks = field_set(path for path in keys if path[-1] == f"f:{MANAGED}" or all(below(entry, path) is None for entry in kept))
+    return with_owned(kept, own_entry(holder, version), union(inherited, marks))
 
 
 def minus(fields: Manifest, manifest: Any, *, created: bool) -> Manifest:
