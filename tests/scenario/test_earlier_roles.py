@@ -5,6 +5,7 @@ import pytest
 from apis.meta import GENERATED
 from policy.rbac.generated import FINALIZER
 from tests.support.api import eventually
+from tests.support.denying_policy import DenyingPolicy
 from tests.support.edits import BINDING
 from tests.support.scenario.generated_roles import ends, folder, is_checked, prune_roles, quick_checks, remove
 from tests.support.stage import config_map
@@ -62,12 +63,11 @@ def test_a_deleted_role_waits_only_briefly_for_the_deletion_of_its_parent(stage)
 def test_a_deleted_role_that_a_tenant_can_use_ends_although_its_parent_waits(stage):
     space = stage.namespace("team", stage.tenant())
     manager = stage.manager()
-    parent, printed = folder(stage, space, home=space, targets=[config_map("a")])
+    parent, printed = folder(stage, stage.home, home=space, targets=[config_map("a")], policy={"protect": False})
     roles = as_in_0_6_0(stage, printed)
-    stage.api.merge_patch(
-        parent, {"metadata": {"finalizers": [*stage.read(parent)["metadata"]["finalizers"], "example.com/keep"]}}
-    )
+    DenyingPolicy(stage).keep(config_map("a", namespace=stage.home))
     remove(stage, "kubectl", [parent, *roles])
+    eventually(lambda: "this one is kept" in str(stage.read(parent)["status"]))
     manager.clock.forward(minutes=2)
     is_checked(manager, prune_roles(roles)[0])
     assert guarded(stage, roles) == roles
