@@ -65,6 +65,7 @@ class Kind:
     gated: bool = False  # grants temporary access: the intent depends on the status
     columns: tuple[Column, ...] = (AGE,)
     status: bool = True
+    required: bool = True  # whether the controller refuses to start without its CRD
     prune_budget: bool = True  # whether the delete budget limits its removals
     target_finalizer: str = ""  # a finalizer that its targets carry
     selectable: tuple[str, ...] = ()  # JSONPaths for `--field-selector`

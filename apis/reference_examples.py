@@ -55,6 +55,15 @@ spec:
         hard:
           pods: "20"
 """,
+    "PermitRecord": """\
+metadata:
+  name: 6f1c2a9e-3b7d-4c58-9a10-5e2d8f4b7c31  # Do not create PermitRecords. The controller writes them.
+permit:
+  apiVersion: copyhold.dev/v1alpha1
+  kind: ResourcePermit
+  metadata: {name: incident-1042, namespace: solar-dev}
+  status: {phase: Expired, keepUntil: "2027-04-09T13:00:00Z"}
+""",
     "ResourcePermit": """\
 metadata:
   name: incident-1042

@@ -35,6 +35,10 @@ rules:
 - apiGroups: [copyhold.dev]
   resources: [targetrecords, targetrecords/status, targetrecords/finalizers]
   verbs: ["*"]
+# The permits of a deleted namespace are kept as PermitRecords.
+- apiGroups: [copyhold.dev]
+  resources: [permitrecords]
+  verbs: [list, create, delete]
 # Reading Template Operator's instances, even if another process serves them. Otherwise their targets would look
 # abandoned.
 - apiGroups: [templates.stakater.com, tenantoperator.stakater.com, templates.v2.stakater.com]

@@ -107,7 +107,7 @@ rules:
   resources: [tenants]
   verbs: [assign]
 - apiGroups: [copyhold.dev]
-  resources: [targetrecords]
+  resources: [targetrecords, permitrecords]
   verbs: [get, list, watch]
 # Delete any permit, in any phase. Copyhold revokes its access first.
 - apiGroups: [copyhold.dev]

@@ -8,7 +8,7 @@
 | `copyhold-tenants` | a label change adds a namespace to a Tenant or removes it | `assign` on that Tenant |
 | `copyhold-tenant-label` | the label `copyhold.dev/tenant` is set, changed or removed | `assign` on each Tenant, even if absent |
 | | any label is changed through `namespaces/finalize` | `assign` on all Tenants |
-| `copyhold-records` | a TargetRecord or a Copyhold kind's status is written | cluster-wide `update` on `records.copyhold.dev` |
+| `copyhold-records` | a TargetRecord, a PermitRecord or a status is written | cluster-wide `update` on `records.copyhold.dev` |
 | `copyhold-records-<family>` | the status of a kind of that API group is written | the same |
 | `copyhold-orphaning` | the finalizer `orphan` is removed from a deleted parent | that Copyhold has finalized the parent |
 
@@ -204,7 +204,7 @@ def records() -> AdmissionPolicy:
         name="copyhold-records",
         rules=(
             ResourceRule((GROUP,), tuple(f"{plural}/status" for plural in _WITH_INVENTORY), ("UPDATE",)),
-            ResourceRule((GROUP,), ("targetrecords",), ("CREATE", "UPDATE", "DELETE")),
+            ResourceRule((GROUP,), ("targetrecords", "permitrecords"), ("CREATE", "UPDATE", "DELETE")),
             ResourceRule((GROUP,), ("targetrecords/*",), ("UPDATE",)),
         ),
         conditions=_RECORDS_CONDITIONS,

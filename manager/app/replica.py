@@ -292,8 +292,8 @@ def _tune_garbage_collector() -> None:
 
 
 async def _check_kinds(cluster: Cluster, families: frozenset[Family]) -> None:
-    """Raise Blocked if the server does not serve one of Copyhold's kinds."""
-    for kind in kinds(families):
+    """Raise Blocked if the server does not serve one of the kinds that the controller needs."""
+    for kind in (kind for kind in kinds(families) if kind.required):
         try:
             await cluster.resource(kind.api_version, kind.kind)
         except Forbidden as problem:
