@@ -1,13 +1,13 @@
 """`copyhold permit expire --user`: ends every permit of one user, and reports what remains."""
 
 import asyncio
-from collections.abc import Iterator, Sequence
+from collections.abc import AsyncIterator, Iterator, Sequence
 from dataclasses import replace
 
 import click
 
 from apis.copyhold.permitstatus import Phase
-from apis.meta import Manifest
+from apis.meta import Key, Manifest
 from apis.problems import Gone, Problem
 from manager.cli.common import confirm, plain, say
 from manager.cli.outage import error_lines
@@ -20,8 +20,19 @@ from manager.client.permits.session import Session
 from manager.client.permits.transition import request_transition
 from manager.client.permits.watch import watch_until
 from manager.permits.status import obstacle, phase_of, place_of, status_of
-from policy.permits.phases.schedule import ENDED, holds
-from policy.permits.revocation.offboarding import in_ending_order, may_reach_anybody, other_grants, permits_of
+from policy.permits.audit.ending import ending_of
+from policy.permits.phases.schedule import ENDED, active_of, holds
+from policy.permits.revocation.offboarding import (
+    approved_before_start,
+    binding_queries,
+    in_ending_order,
+    may_reach_anybody,
+    other_grants,
+    outlives,
+    permits_of,
+)
+from policy.permits.revocation.outcome import is_open
+from policy.permits.revocation.remains import Query
 from policy.permits.revocation.sessions import session_warning
 from policy.plan.messages.failures import counted, some
 
@@ -29,7 +40,7 @@ ROUNDS = 5
 """How many times new permits are listed and ended. A user who keeps requesting permits must not keep the command running."""
 
 REVOKE_SECONDS = 20.0
-"""How long the command waits until the targets of the ended permits are deleted."""
+"""How long the command waits until the targets of the ended permits are deleted, and the search for what remains is done."""
 
 SHOWN_GRANTS = 5
 """The grants to other subjects that are shown for one permit."""
@@ -63,16 +74,19 @@ async def expire_user(connection: Session, user: str, message: str | None, *, ev
         f"ResourcePermit {place_of(each)} was not ended: {confirmed.get(each['metadata']['uid'], unseen)}"
         for each in in_ending_order(own)
     ]
-    revoking = (each for each in own if phase_of(each) in ENDED and holds(status_of(each)))
-    problems += filter(
-        None, await asyncio.gather(*(_wait_for_revocation(_in_namespace_of(connection, each), each) for each in revoking))
+    settled = await asyncio.gather(
+        *(_settled(_in_namespace_of(connection, each), each) for each in own if phase_of(each) in ENDED)
     )
+    ended = [permit for permit, _ in settled]
+    problems += [problem for _, problem in settled if problem]
+    problems += [problem async for problem in _lasting_bindings(connection, user, ended)]
     where = "any namespace" if everywhere else f"namespace {connection.namespace} (add -A for all namespaces)"
     if problems:
-        problems.append(f"{user} may still have access from {counted(len(problems), 'permit')}")
+        problems.append(f"{user} may still have access")
     else:
         click.echo(plain(f"{user} has no {'remaining ' if confirmed else ''}permit in {where}"))
-    for line in (*problems, *_caveats(user, [each for each in in_ending_order(permits) if each["metadata"]["uid"] not in uids])):
+    others = [each for each in in_ending_order(permits) if each["metadata"]["uid"] not in uids]
+    for line in (*_remains(ended), *problems, *_caveats(user, others)):
         say(f"copyhold: {line}")
     return FAILED if problems else DONE
 
@@ -106,24 +120,61 @@ async def _end(connection: Session, permit: Manifest, message: str | None) -> st
     return f"check it with `{_show_command(permit)}`"
 
 
-async def _wait_for_revocation(connection: Session, permit: Manifest) -> str:
-    """Wait until the targets of an ended permit are deleted. Returns the reason if they are not, otherwise ""."""
+async def _settled(connection: Session, permit: Manifest) -> tuple[Manifest, str]:
+    """Wait for the revocation and the search of an ended permit. Returns its last version, and why it still has targets."""
     versions = [permit]
     try:
-        async with asyncio.timeout(REVOKE_SECONDS):
-            await watch_until(connection, permit, lambda seen: not holds(status_of(seen)), versions.append)
+        if not _is_settled(permit):
+            async with asyncio.timeout(REVOKE_SECONDS):
+                await watch_until(connection, permit, _is_settled, versions.append)
     except Gone:  # the controller deletes a permit only after its targets
-        return ""
+        return versions[-1], ""
     except (TimeoutError, Problem) as error:
-        why = obstacle(versions[-1]) or str(error) or f"the controller has not deleted them within {REVOKE_SECONDS:.0f} seconds"
-        return (
-            f"ResourcePermit {place_of(permit)} has ended, but still has targets: {why}: check it with `{_show_command(permit)}`"
-        )
-    return ""
+        if holds(status_of(last := versions[-1])):
+            why = obstacle(last) or str(error) or f"the controller has not deleted them within {REVOKE_SECONDS:.0f} seconds"
+            remedy = f"check it with `{_show_command(permit)}`"
+            return last, f"ResourcePermit {place_of(permit)} has ended, but still has targets: {why}: {remedy}"
+    return versions[-1], ""
+
+
+def _is_settled(permit: Manifest) -> bool:
+    status = status_of(permit)
+    return not holds(status) and ("remains" in active_of(status) or not is_open(status))
+
+
+async def _lasting_bindings(connection: Session, user: str, ended: Sequence[Manifest]) -> AsyncIterator[str]:
+    """The status says neither whom a binding names nor whether it still exists, so the bindings are read."""
+    wanted: dict[Query, list[Manifest]] = {}
+    for permit in ended:
+        for query in binding_queries(permit):
+            wanted.setdefault(query, []).append(permit)
+    for query, permits in wanted.items():
+        try:
+            listing = await connection.cluster.list(
+                await connection.cluster.any_version(query.group, query.kind), query.namespace
+            )
+        except Problem as problem:
+            yield f"the {query} could not be checked for {user} ({problem}): run the command as a user who may list them"
+            continue
+        for live in listing.items:
+            if during := [place_of(each) for each in permits if outlives(user, status_of(each), query, live)]:
+                key = Key("", query.kind, live["metadata"].get("namespace", ""), live["metadata"]["name"])
+                yield f"{key} still names {user}, and was written during {some(during)}: remove {user} from it, or delete it"
+
+
+def _remains(ended: Sequence[Manifest]) -> Iterator[str]:
+    for permit in ended:
+        ending = ending_of(permit)
+        if ending.remains:
+            yield f"ResourcePermit {place_of(permit)} left these objects at its end: {', '.join(ending.remains)}"
+        if ending.unchecked:
+            yield f"after ResourcePermit {place_of(permit)}, Copyhold could not check: {', '.join(ending.unchecked)}"
 
 
 def _caveats(user: str, others: Sequence[Manifest]) -> Iterator[str]:
     yield f"access through a group is not found: remove {user} from their groups and from role bindings that no permit created"
+    if approved := [place_of(each) for each in others if approved_before_start(user, each)]:
+        yield f"{user} has approved these permits, which have not started and were not ended: {', '.join(approved)}"
     if unclear := [place_of(each) for each in others if may_reach_anybody(each)]:
         yield f"these permits of other users are for a group or for unknown subjects, and were not ended: {some(unclear, 10)}"
 

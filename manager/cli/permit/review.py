@@ -142,8 +142,8 @@ def expire(
     Copyhold revokes the access. A requester needs only the requester role to end their own permit. The command warns if another
     permit grants the same access.
 
-    With --user in place of NAME, it lists the user's permits, asks for confirmation, and ends them. It fails if one remains. It
-    does not find access through a group.
+    With --user in place of NAME, it lists the user's permits, asks for confirmation, and ends them. It fails if one remains, or
+    if a binding that was written during one still names the user. It does not find access through a group.
 
     \b
     Examples:

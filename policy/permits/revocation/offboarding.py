@@ -1,4 +1,4 @@
-"""Selects the permits of a user who leaves, and the order in which to end them."""
+"""Selects the permits of a user who leaves, the order in which to end them, and the bindings that may outlive them."""
 
 from collections.abc import Iterable, Sequence
 
@@ -8,8 +8,9 @@ from policy.permits.approval.actors import same
 from policy.permits.approval.iam import with_shared_uid
 from policy.permits.permissions.grantees import is_grantee
 from policy.permits.permissions.grants import ANYBODY
-from policy.permits.permissions.roles import subject
-from policy.permits.phases.schedule import ENDED
+from policy.permits.permissions.roles import BINDINGS, Binding, subject
+from policy.permits.phases.schedule import ENDED, active_of
+from policy.permits.revocation.remains import Query, needs_search, queries, remaining
 from policy.permits.templates.parameters import strings_in_params
 from policy.platforms import NO_PRESET, Preset
 
@@ -28,8 +29,8 @@ def permits_of(user: str, permits: Sequence[Manifest], preset: Preset = NO_PRESE
 
 def in_ending_order(permits: Iterable[Manifest]) -> list[Manifest]:
     """The permits that have not ended. Those that could start in the meantime come first, and follow-ups before other permits."""
-    remaining = (each for each in permits if text_at(each, "status", "phase") not in ENDED)
-    return sorted(remaining, key=lambda each: (text_at(each, "status", "phase") == Phase.ACTIVE, not each["spec"].get("extends")))
+    unended = (each for each in permits if text_at(each, "status", "phase") not in ENDED)
+    return sorted(unended, key=lambda each: (text_at(each, "status", "phase") == Phase.ACTIVE, not each["spec"].get("extends")))
 
 
 def other_grants(user: str, permit: Manifest) -> list[Manifest]:
@@ -42,6 +43,36 @@ def may_reach_anybody(permit: Manifest) -> bool:
     """Whether the permit may grant access to a user whom it does not name: to a group, or to subjects that are not known."""
     subjects = (row["subject"] for row in (permit.get("status") or {}).get("grants") or ())
     return not _is_rendered(permit) or any(each == ANYBODY or each.startswith("Group/") for each in subjects)
+
+
+def approved_before_start(user: str, permit: Manifest) -> bool:
+    """Whether the permit has an approval of the user, and can still start."""
+    status = permit.get("status") or {}
+    reviewers = (each["reviewer"]["name"] for each in (status.get("review") or {}).get("approvals") or ())
+    return status.get("phase") not in (*ENDED, Phase.ACTIVE) and user in reviewers
+
+
+def binding_queries(permit: Manifest) -> list[Query]:
+    """The lists that may have a binding from the time of an ended permit. Empty if a complete search has found none."""
+    status = permit.get("status") or {}
+    remains = active_of(status).get("remains") or {}
+    objects = remains.get("objects") or ()
+    is_complete = remains.get("count") == len(objects) and not remains.get("unchecked")
+    if not needs_search(status) or (is_complete and not any(each["kind"] in BINDINGS for each in objects)):
+        return []
+    return [query for query in queries(permit) if query.kind in BINDINGS]
+
+
+def outlives(user: str, status: Manifest, query: Query, live: Manifest) -> bool:
+    """Whether a binding names the user now, and was written during the permit."""
+    binding = Binding.of(live | {"apiVersion": f"{query.group}/v1", "kind": query.kind})  # a list omits both
+    found = (active_of(status).get("remains") or {}).get("objects") or ()
+    is_listed = (query.kind, binding.namespace, binding.name) in (
+        (each["kind"], each.get("namespace", ""), each["name"]) for each in found
+    )
+    return subject({"kind": "User", "name": user}, "") in binding.subjects and (
+        is_listed or remaining(status, query, live["metadata"]) is not None
+    )
 
 
 def _is_rendered(permit: Manifest) -> bool:

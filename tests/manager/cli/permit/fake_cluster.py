@@ -193,6 +193,9 @@ class FakeCluster:
         group, _, version = api_version.rpartition("/")
         return Resource(group, version, kind, f"{kind.lower()}s", not kind.startswith("Global"))
 
+    async def any_version(self, group: str, kind: str) -> Resource:
+        return await self.resource(f"{group}/v1", kind)
+
     async def get(self, resource: Resource, namespace: str, name: str, **_: Any) -> Manifest | None:
         if resource.kind in self.refused:
             raise self.refused[resource.kind]

@@ -9,15 +9,30 @@ import pytest
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
-from apis.problems import Unavailable
+from apis.problems import Forbidden, Unavailable
 from manager.cli import common
 from manager.cli.permit import offboard
 from policy.permits.phases.conditions import with_ready
 from policy.permits.phases.transition import Transition
-from tests.manager.cli.permit.fake_cluster import GRANTS, NOW, PLACE, SYSTEM, FakeCluster, Open, active, call, requested, went
+from tests.manager.cli.permit.fake_cluster import (
+    BINDING,
+    GRANTS,
+    NOW,
+    PLACE,
+    SYSTEM,
+    FakeCluster,
+    Open,
+    active,
+    call,
+    keys,
+    requested,
+    went,
+)
 from tests.support.permit.self_service import CAROL, named
 
 EXPIRE = ("expire", "--user", "alice")
+EXTRA = {"kind": "RoleBinding", "namespace": PLACE, "name": "extra", "change": "Created"}
+TOKEN = EXTRA | {"kind": "Secret", "name": "token"}
 
 
 def granting(name: str, *subjects: str) -> Manifest:
@@ -122,9 +137,60 @@ def test_a_user_who_keeps_requesting_is_reported(opened: Open, answering) -> Non
 @pytest.mark.parametrize("revoked", [True, False])
 def test_success_needs_the_targets_to_be_deleted(opened: Open, monkeypatch: pytest.MonkeyPatch, *, revoked: bool) -> None:
     ended = went(active(), Transition(Phase.EXPIRED, SYSTEM, "ExpiredBySystem"))
-    stuck = with_ready(ended["status"], NOW, "False", "RevocationIncomplete", "a finalizer") | {"processedItems": [{}]}
+    stuck = with_ready(ended["status"], NOW, "False", "RevocationIncomplete", "a finalizer") | {"processedItems": [EXTRA]}
     opened(ended | {"status": stuck}, later=[ended] if revoked else [])
     monkeypatch.setattr(offboard, "REVOKE_SECONDS", 20 if revoked else 0)
     result = call(*EXPIRE)
     assert result.exit_code == (not revoked)
     assert ("still has targets: RevocationIncomplete: a finalizer" in result.stderr) != revoked
+
+
+def after_admin(remains: Manifest | None) -> Manifest:
+    """An ended permit of alice that allowed everything, with the result of its search."""
+    made = went(
+        active(), Transition(Phase.APPROVED, SYSTEM, "ActivationBegun"), Transition(Phase.EXPIRED, SYSTEM, "ExpiredBySystem")
+    )
+    made["status"]["grants"] = [GRANTS[0] | {"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]}]
+    made["status"]["active"] |= {"remains": remains} if remains else {}
+    return made | {"status": with_ready(made["status"], NOW, "False", "Expired", "")}
+
+
+def extra(user: str, created: str = "2026-03-01T12:00:00Z") -> Manifest:
+    """A binding that no permit has created."""
+    metadata = {"namespace": PLACE, "name": "extra", "uid": "uid-extra", "creationTimestamp": created}
+    return BINDING | {"metadata": metadata, "subjects": [{"kind": "User", "name": user}]}
+
+
+@pytest.mark.parametrize(
+    ("remains", "bindings", "code"),
+    [
+        pytest.param({"count": 1, "objects": [EXTRA]}, [extra("alice")], 1, id="names her"),
+        pytest.param({"count": 1, "objects": [EXTRA]}, [extra("dave")], 0, id="names another user"),
+        pytest.param({"count": 1, "objects": [EXTRA]}, [], 0, id="deleted"),
+        pytest.param({"count": 51, "objects": [TOKEN]}, [extra("alice")], 1, id="beyond the listed objects"),
+        pytest.param({"count": 0, "unchecked": ["RoleBindings"]}, [extra("alice")], 1, id="the search has failed"),
+        pytest.param(None, [extra("alice")], 1, id="no search"),
+        pytest.param(None, [extra("alice", "2026-01-01T00:00:00Z")], 0, id="older than the permit"),
+    ],
+)
+def test_a_binding_from_the_time_of_a_permit_fails_while_it_names_the_user(opened: Open, remains, bindings, code: int) -> None:
+    opened(after_admin(remains), *bindings)
+    result = call(*EXPIRE)
+    assert (result.exit_code, "has no permit" in result.stdout) == (code, not code)
+    assert (f"RoleBinding {PLACE}/extra still names alice" in result.stderr) == bool(code)
+
+
+@pytest.mark.parametrize(("found", "code"), [(EXTRA, 1), (TOKEN, 0)])
+def test_remaining_objects_are_named_and_an_unreadable_binding_fails(opened: Open, found: Manifest, code: int) -> None:
+    opened(after_admin({"count": 1, "objects": [found]}), refused={"RoleBinding": Forbidden("no list")})
+    result = call(*EXPIRE)
+    assert (result.exit_code, "could not be checked" in result.stderr) == (code, bool(code))
+    assert f"{found['kind']} {PLACE}/{found['name']} (created)" in result.stderr
+
+
+def test_approvals_of_permits_that_have_not_started_are_named(opened: Open) -> None:
+    cluster = opened(named(active(), "running"), requested("waiting"), requested("undecided"), keys())
+    assert call("approve", "waiting", "--yes").exit_code == 0
+    result = call("expire", "--user", "bob")
+    assert (result.exit_code, len(cluster.patches)) == (0, 1)
+    assert f"bob has approved these permits, which have not started and were not ended: {PLACE}/waiting\n" in result.stderr

@@ -1,0 +1,80 @@
+"""Describes how a permit has ended, and what remains of it, for lists, reports and the console."""
+
+from typing import NamedTuple
+
+from apis.copyhold.permitstatus import ActorType, Phase
+from apis.meta import Key, Manifest
+from policy.permits.approval.actors import same
+from policy.permits.phases.schedule import ENDED, UNDECIDED, active_of, holds
+from policy.permits.reasons import TransitionReason
+from policy.permits.revocation.remains import titles
+
+_CAUSES: dict[str, str] = {
+    TransitionReason.EXPIRED: "ended on time",
+    TransitionReason.DENIED: "denied",
+    TransitionReason.DELETED: "deleted",
+    TransitionReason.WITHDRAWN: "withdrawn",
+    TransitionReason.RESTORED: "restored from a backup",
+    TransitionReason.EXTENDED_PERMIT_ENDED: "ended with the extended permit",
+    TransitionReason.TEMPLATE_CHANGED: "template changed",
+    TransitionReason.SIGNING_KEY_UNKNOWN: "signing key unknown",
+    TransitionReason.DEADLINE_EXCEEDED: "not reviewed in time",
+    TransitionReason.APPROVAL_LAPSED: "not started in time",
+}
+
+
+class Ending(NamedTuple):
+    """The end of a permit. Everything is empty while it has not ended."""
+
+    summary: str = ""  # such as `revoked by bob`
+    by: str = ""  # empty if the controller has ended it
+    reason: str = ""
+    message: str = ""
+    remains: tuple[str, ...] = ()  # the targets that are not revoked, and the objects that the search has found
+    unchecked: tuple[str, ...] = ()
+
+    def __str__(self) -> str:
+        return f"{self.summary}: {self.message}" if self.message else self.summary
+
+
+def ending_of(permit: Manifest) -> Ending:
+    """The end is the first entry with a final phase. Later entries only report its outcome."""
+    status = permit.get("status") or {}
+    entries = status.get("transitions") or ()
+    index = next((index for index, each in enumerate(entries) if each["type"] in ENDED), None)
+    if index is None:
+        return Ending()
+    entry, search = entries[index], active_of(status).get("remains") or {}
+    by = "" if entry["actor"].get("type") == ActorType.SYSTEM else str(entry["actor"]["name"])
+    summary = _cause(permit, entry, entries[index - 1]["type"] if index else Phase.CREATED) + (by and f" by {by}")
+    return Ending(
+        summary=f"targets not revoked yet, {summary}" if holds(status) else summary,
+        by=by,
+        reason=str(entry["reason"]),
+        message=str(entry.get("message") or ""),
+        remains=(*_unrevoked(status), *_found(search)),
+        unchecked=tuple(map(str, search.get("unchecked") or ())),
+    )
+
+
+def _cause(permit: Manifest, entry: Manifest, phase_before: str) -> str:
+    if entry["reason"] in _CAUSES or entry["actor"].get("type") == ActorType.SYSTEM:
+        return _CAUSES.get(entry["reason"], str(entry["reason"]))
+    is_undecided = phase_before in (Phase.CREATED, *UNDECIDED)
+    if same(permit["spec"].get("requester") or {}, entry["actor"]):
+        return "withdrawn" if is_undecided else "ended"
+    return "ended" if is_undecided else "revoked"
+
+
+def _unrevoked(status: Manifest) -> list[str]:
+    """A large inventory is stored outside the permit, which then has only its size."""
+    if count := (status.get("records") or {}).get("count"):
+        return [f"{count} targets (not revoked)"]
+    keys = (Key("", each["kind"], each.get("namespace", ""), each["name"]) for each in status.get("processedItems") or ())
+    return [f"{key} (not revoked)" for key in keys]
+
+
+def _found(search: Manifest) -> list[str]:
+    names = titles(search.get("objects") or ())
+    more = search.get("count", 0) - len(names)
+    return [*names, f"{more} more objects"] if more > 0 else names

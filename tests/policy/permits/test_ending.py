@@ -1,0 +1,49 @@
+"""Who has ended a permit, why, and what remains of it."""
+
+import pytest
+
+from policy.permits.audit.ending import Ending, ending_of
+from policy.permits.phases import manager_steps
+from policy.permits.phases.transition import Transition
+from policy.permits.reasons import TransitionReason
+from tests.manager.permits.lifecycle import ALICE, BOB, Life
+
+
+def by_controller(life: Life, reason: str) -> Life:
+    """The permit after the controller has ended it."""
+    return life.take(manager_steps.expire(life.status, reason, life.now))
+
+
+@pytest.mark.parametrize(
+    ("life", "text", "by"),
+    [
+        (Life().active(), "", ""),
+        (Life().active().ask("Expired", BOB, review={"message": "left"}), "revoked by bob: left", "bob"),
+        (Life().active().ask("Expired", ALICE), "ended by alice", "alice"),
+        (Life().requested().ask("Expired", ALICE), "withdrawn by alice", "alice"),
+        (Life().requested().ask("Expired", BOB), "ended by bob", "bob"),
+        (Life().requested().ask("Denied", BOB).ask("Expired", ALICE), "denied by bob", "bob"),
+        (by_controller(Life().active(), TransitionReason.EXPIRED), "ended on time", ""),
+        (by_controller(Life().requested(), TransitionReason.DEADLINE_EXCEEDED), "not reviewed in time", ""),
+        (by_controller(Life().active(), "OfALaterRelease"), "OfALaterRelease", ""),
+    ],
+)
+def test_the_end_names_its_cause_and_its_user(life: Life, text: str, by: str) -> None:
+    ending = ending_of(life.permit)
+    assert (str(ending), ending.by) == (text, by)
+
+
+def test_an_outcome_does_not_replace_the_end_and_everything_that_remains_is_named() -> None:
+    life = Life().active().ask("Expired", BOB)
+    life.take((life.status, Transition(life.status["phase"], {"name": "copyhold", "type": "System"}, "RevocationIncomplete")))
+    binding = {"kind": "RoleBinding", "namespace": "solar", "name": "readers"}
+    life.status["processedItems"] = [binding]
+    life.status["active"]["remains"] = {
+        "count": 3,
+        "objects": [binding | {"name": "extra", "change": "Created"}],
+        "unchecked": ["x"],
+    }
+    remains = ("RoleBinding solar/readers (not revoked)", "RoleBinding solar/extra (created)", "2 more objects")
+    assert ending_of(life.permit) == Ending(
+        "targets not revoked yet, revoked by bob", "bob", "ExpiredByUser", "", remains, ("x",)
+    )
