@@ -16,7 +16,7 @@ from apis.values import value_class
 from manager.client.permits.session import Session
 from manager.common.frontends import MANAGER
 from manager.kube.interfaces import Resource
-from manager.kube.permissions import names_allowed
+from manager.kube.permissions import is_allowed, names_allowed
 from manager.kube.resources import NAMESPACES
 from manager.permits.status import awaits_review, digest_of, phase_of, place_of, status_of
 
@@ -202,17 +202,28 @@ async def refusal(connection: Session, permit: Manifest, phase: Phase) -> Proble
     namespace, name = permit["metadata"]["namespace"], permit["metadata"]["name"]
     approval = {"digest": digest_of(permit), "message": "dry run"}  # the template may require a comment
     status = status_patch(phase, review=approval if phase == Phase.APPROVED else {})
-    denials: list[Problem] = []
-    for write in (_write_status, _write_annotation):
+    denial: Problem = Forbidden(f"you may not patch ResourcePermit {place_of(permit)}")
+    for subresource, write in (("status", _write_status), ("", _write_annotation)):
+        if not await may_patch(connection, namespace, name, subresource):
+            continue
         try:
             await write(connection, namespace, name, status, dry_run=True)
         except (Blocked, Gone) as problem:
             if not lacks_permission(problem):
                 return problem
-            denials.append(problem)
+            denial = problem
         else:
             return None
-    return denials[0]
+    return denial
+
+
+async def may_patch(connection: Session, namespace: str, name: str, subresource: str) -> bool:
+    """Ask before a write, because a refused one looks like misuse in the audit log. True if the answer is unknown."""
+    attributes = {"verb": "patch", "group": PERMIT.group, "resource": PERMIT.plural, "subresource": subresource}
+    try:
+        return await is_allowed(connection.cluster, attributes | {"namespace": namespace, "name": name})
+    except Problem:  # a cluster may refuse access reviews, and the write then gets the answer
+        return True
 
 
 def lacks_permission(problem: Problem) -> bool:

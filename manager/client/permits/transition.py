@@ -42,17 +42,18 @@ async def request_transition(connection: Session, name: str, phase: Phase, **giv
 
 
 async def _request(connection: Session, name: str, phase: Phase, **given: Mapping[str, Any]) -> Manifest:
-    try:
-        return await client.ask(connection, name, phase, **given)
-    except Forbidden as forbidden:
-        if not client.lacks_permission(forbidden):
-            raise
+    if await client.may_patch(connection, connection.namespace, name, "status"):
         try:
-            annotated = await client.ask_by_annotation(connection, name, client.status_patch(phase, **given))
+            return await client.ask(connection, name, phase, **given)
         except Forbidden as problem:
             if not client.lacks_permission(problem):
                 raise
-            raise forbidden.reworded(f"{forbidden}: {client.ROLE_REMEDY}") from None
+    try:
+        annotated = await client.ask_by_annotation(connection, name, client.status_patch(phase, **given))
+    except Forbidden as problem:
+        if not client.lacks_permission(problem):
+            raise
+        raise problem.reworded(f"{problem}: {client.ROLE_REMEDY}") from None
     return await _wait_until_recorded(connection, annotated, phase)
 
 

@@ -168,6 +168,7 @@ class FakeCluster:
     offered: Sequence[Manifest] | None = None  # the templates that the webhook lists; None if it cannot list
     refuse_create: Problem | None = None
     forbidden: tuple[str, ...] = ()  # the subresources that RBAC does not let the user patch; "" is the permit itself
+    forbidden_writes: int = 0
     controller: Callable[[Manifest, Manifest], Sequence[Manifest]] = lambda _annotated, changed: [changed]
     watched_since: str | None = None
 
@@ -224,6 +225,13 @@ class FakeCluster:
         """Store the object with a generated name and UID."""
         if resource.kind == "SelfSubjectRulesReview":
             return {**manifest, "status": {"resourceRules": []}}
+        if resource.kind == "SelfSubjectAccessReview":
+            if resource.kind in self.refused:
+                raise self.refused[resource.kind]
+            return {
+                **manifest,
+                "status": {"allowed": manifest["spec"]["resourceAttributes"]["subresource"] not in self.forbidden},
+            }
         metadata = {**manifest["metadata"]}
         if self.refuse_create is not None:
             raise self.refuse_create
@@ -251,6 +259,7 @@ class FakeCluster:
     ) -> Manifest:
         """Apply the admission logic to a patch of the status or of an annotation."""
         if subresource in self.forbidden:
+            self.forbidden_writes += 1
             raise Forbidden(f"cannot patch resourcepermits/{subresource}")
         self.patches.append(patch)
         if self.before_patch is not None:

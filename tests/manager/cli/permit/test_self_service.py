@@ -234,15 +234,28 @@ def test_waiting_for_a_follow_up_ends_with_its_approval(opened: Open) -> None:
     ],
 )
 def test_a_transition_falls_back_to_the_annotation(opened: Open, one: Manifest, words: list[str], says: str) -> None:
-    opened(one, keys(), forbidden=("status",), controller=lambda _, changed: [deleted(changed)])
+    cluster = opened(one, keys(), forbidden=("status",), controller=lambda _, changed: [deleted(changed)])
     result = call(*words, "incident-1042")
     assert (result.exit_code, result.stderr, result.stdout.splitlines()[-1]) == (0, "", f"{TITLE}: {says}")
+    assert cluster.forbidden_writes == 0
+
+
+@pytest.mark.parametrize("forbidden", [("",), ("status",)])
+def test_a_permit_is_ended_although_access_reviews_fail(opened: Open, forbidden: tuple[str, ...]) -> None:
+    opened(active(), forbidden=forbidden, refused={"SelfSubjectAccessReview": Forbidden("no reviews")})
+    assert call("expire", "incident-1042").exit_code == 0
+
+
+@pytest.mark.parametrize("forbidden", [("status",), ("status", "")])
+def test_a_dry_run_that_rbac_forbids_is_not_sent(opened: Open, forbidden: tuple[str, ...]) -> None:
+    cluster = opened(requested(), forbidden=forbidden)
+    assert (call("list", "--to-review").exit_code, cluster.forbidden_writes) == (0, 0)
 
 
 @pytest.mark.parametrize(
     ("settings", "code", "says"),
     [
-        pytest.param({"forbidden": ("status", "")}, 1, "cannot patch resourcepermits/status", id="no permission"),
+        pytest.param({"forbidden": ("status", "")}, 1, "ask a reviewer to do it", id="no permission"),
         pytest.param({"admission": False}, 1, "no transition was recorded", id="no webhook"),
         pytest.param(
             {"controller": lambda one, _: [went(one, DENIED)]},
