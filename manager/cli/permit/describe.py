@@ -15,6 +15,7 @@ from manager.client.permits.terms import approvers, automatic_and_start
 from manager.common.yaml_writer import compact_yaml
 from manager.permits.status import count_approvals, digest_of, obstacle, phase_of, place_of, status_of, time_left, who
 from policy.kube.conditions import ready_of
+from policy.permits.audit.ending import ending_of
 from policy.permits.audit.excess import excess_of
 from policy.permits.audit.period import period_of
 from policy.permits.exceptions.preview import NEEDS_CONTROLLER, lost_values, needs_controller
@@ -26,6 +27,7 @@ from policy.permits.phases.schedule import active_of, time_limit
 from policy.permits.revocation.fail_safe import timer_note, without_timers
 from policy.permits.revocation.remains import titles
 from policy.permits.revocation.sessions import session_warning
+from policy.permits.revocation.untraceable import untraceable_note
 
 
 class StyledLine(NamedTuple):
@@ -87,6 +89,9 @@ def _warnings(status: Manifest) -> Iterator[StyledLine]:
     yield from (fact("finding", f"{each.summary} {each.remedy}", "bold red") for each in excess_of(status))
     if warning := session_warning(status):
         yield fact("sessions", warning, "yellow")
+    note = untraceable_note(status)
+    if status.get("phase") == Phase.EXPIRED and note not in ready_of(status).get("message", ""):  # `facts` has that message
+        yield fact("note", note, "yellow")
 
 
 def facts(permit: Manifest, now: datetime) -> Iterator[StyledLine]:
@@ -127,6 +132,7 @@ def _status_facts(permit: Manifest, now: datetime) -> Iterator[tuple[str, str]]:
     yield "duration", f"{time_limit(request) or 'until a user ends it'}{_max_duration_note(request)}" if request else ""
     yield "start", f"not before {request['startTime']}" if request.get("startTime") else ""
     yield "active", _describe_period(status) if active_of(status) else ""
+    yield "ending", str(ending_of(permit))
     yield "left", time_left(permit, now)
     yield "kept", _describe_retention(status)
     yield "digest", digest_of(permit)

@@ -59,7 +59,7 @@ def report(
       copyhold permit report archive.jsonl --keys keys.yaml
     """
     from manager.cli.permit.report_sources import read_sources
-    from manager.cli.permit.report_table import report_table
+    from manager.cli.permit.report_table import report_table, untraceable_notes
     from manager.client.permits.report import Checker, build_report
     from manager.client.permits.report_formats import as_csv, as_document
 
@@ -68,13 +68,15 @@ def report(
     namespace = sources.namespace
     filters = replace(filters, namespace=namespace)
     check = Checker(frozenset(sources.keys.items()))
-    built = build_report(((each, check(each)) for each in sources.permits), filters, sources.gaps)
+    built = build_report(((each, check(each)) for each in sources.permits), filters, sources.gaps, sources.unverified)
     if output == "json":
         print_document(as_document(built), output)
     elif output == "csv":
         click.echo(as_csv(built), nl=False)
     elif built.rows:
         click.echo("\n".join(report_table(built)))
+        for line in untraceable_notes(built):
+            say(line)
     else:
         say(f"No matching permit has granted access in {f'namespace {namespace}' if namespace else 'any namespace'}.")
     for line in (*built.notes, *built.failures):

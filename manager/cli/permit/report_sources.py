@@ -17,12 +17,13 @@ from manager.permits.status import place_of
 
 @value_class
 class Sources:
-    """The input of a report. `namespace` is the selected one, and `gaps` describe what could not be read."""
+    """The input of a report. `namespace` is the selected one, and `gaps` say which permits could not be read."""
 
     permits: list[Manifest]
     namespace: str
     gaps: tuple[str, ...] = ()
     keys: Mapping[str, bytes] = field(default_factory=dict)
+    unverified: str = ""  # why there are no keys
 
 
 async def read_sources(
@@ -37,8 +38,9 @@ async def read_sources(
         async with access.connect(needs_controller=False) as connection:
             return replace(sources, keys=await cluster_keys(connection.cluster, keys_namespace))
     except Problem as problem:
-        gap = f"The public keys cannot be read ({problem}). To verify the audit trails, pass --keys."
-        return replace(sources, gaps=(*sources.gaps, gap))
+        return replace(
+            sources, unverified=f"The public keys cannot be read ({problem}). To verify the audit trails, pass --keys."
+        )
 
 
 async def read_permits(access: Access, exports: Mapping[str, Sequence[Manifest]], *, everywhere: bool) -> Sources:

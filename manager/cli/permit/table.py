@@ -9,21 +9,34 @@ from apis.meta import Manifest
 from manager.cli.columns import GAP, aligned
 from manager.cli.common import plain
 from manager.permits.status import count_approvals, digest_of, phase_of, status_of, time_left, who
+from policy.permits.audit.ending import ending_of
 from policy.permits.audit.excess import excess_of
+from policy.permits.audit.report import holders_of
+from policy.plan.messages.failures import some
 
-COLUMNS = ("NAME", "PHASE", "FINDINGS", "LEFT", "APPROVALS", "REQUESTER", "TEMPLATE", "REASON")
+COLUMNS = ("NAME", "PHASE", "FINDINGS", "LEFT", "APPROVALS", "REQUESTER", "FOR", "TEMPLATE", "ENDING", "REMAINS", "REASON")
 WIDTH = 100
 
+_OPTIONAL = ("FINDINGS", "ENDING", "REMAINS")
+"""The columns that are shown only if a permit has a value."""
+
 _REDUCTIONS = (
+    ("REMAINS", 0),
     ("REASON", 16),
     ("REQUESTER", 24),
+    ("FOR", 24),
+    ("ENDING", 24),
     ("TEMPLATE", 12),
     ("REASON", 0),
     ("APPROVALS", 0),
     ("TEMPLATE", 0),
     ("REQUESTER", 12),
+    ("FOR", 12),
+    ("ENDING", 16),
     ("LEFT", 0),
     ("REQUESTER", 0),
+    ("ENDING", 0),
+    ("FOR", 0),
 )
 """The steps that make a table fit: a column and its least width, or 0 to omit it. Commands need the whole names."""
 
@@ -34,8 +47,9 @@ def table(permits: Iterable[Manifest], now: datetime, *, namespaces: bool, wide:
     columns = {cells[0]: list(map(plain, cells)) for cells in zip(*rows, strict=True)}
     if not namespaces:
         del columns["NAMESPACE"]
-    if set(columns["FINDINGS"][1:]) <= {"-"}:
-        del columns["FINDINGS"]
+    if columns["FOR"][1:] == columns["REQUESTER"][1:]:
+        del columns["FOR"]
+    columns = {name: cells for name, cells in columns.items() if name not in _OPTIONAL or set(cells[1:]) - {"-"}}
     widths = {name: max(map(cell_len, cells)) for name, cells in columns.items()}
     shown = [[_cut(cell, width) for cell in columns[name]] for name, width in (widths if wide else _fitted(widths)).items()]
     return aligned(zip(*shown, strict=True))
@@ -43,7 +57,7 @@ def table(permits: Iterable[Manifest], now: datetime, *, namespaces: bool, wide:
 
 def _fitted(widths: dict[str, int]) -> dict[str, int]:
     fitted = dict(widths)
-    for name, least in _REDUCTIONS:
+    for name, least in (step for step in _REDUCTIONS if step[0] in widths):
         over = sum(fitted.values()) + len(GAP) * (len(fitted) - 1) - WIDTH
         if over <= 0:
             break
@@ -61,6 +75,8 @@ def _cut(cell: str, width: int) -> str:
 def _row(permit: Manifest, now: datetime) -> tuple[str, ...]:
     spec = permit.get("spec") or {}
     template = spec.get("template") or {}
+    requester, holders, ending = spec.get("requester"), holders_of(permit), ending_of(permit)
+    asked = who(requester) if requester else "-"
     return (
         permit["metadata"].get("namespace", ""),
         permit["metadata"]["name"],
@@ -68,7 +84,10 @@ def _row(permit: Manifest, now: datetime) -> tuple[str, ...]:
         ", ".join(each.label for each in excess_of(status_of(permit))) or "-",
         time_left(permit, now) or "-",
         str(count_approvals(permit)) if digest_of(permit) else "-",
-        who(spec.get("requester")) if spec.get("requester") else "-",
+        asked,
+        asked if holders in ([], [(requester or {}).get("name")]) else some(holders),
         str(template.get("name") or ""),
+        str(ending) or "-",
+        some(ending.remains) or "-",
         str(spec.get("reason") or ""),
     )

@@ -62,15 +62,19 @@ class Checker:
 
 @value_class
 class Report:
-    """The rows in the order of their start. `failures` ignores the filters, because a forged permit could evade them."""
+    """The rows in the order of their start. `failures` ignores the filters, because a forged permit could evade them.
+
+    `gaps` say which permits could not be read. `notes` include them.
+    """
 
     rows: list[tuple[Row, Trail]]
     failures: list[str]
     notes: list[str]
+    gaps: list[str]
 
 
-def build_report(permits: Iterable[tuple[Manifest, Checked]], filters: Filters, gaps: Iterable[str]) -> Report:
-    """`gaps` describe what could not be read."""
+def build_report(permits: Iterable[tuple[Manifest, Checked]], filters: Filters, gaps: Iterable[str], unverified: str) -> Report:
+    """`gaps` say which permits could not be read, and `unverified` why the keys could not."""
     rows, failures = [], []
     for permit, checked in permits:
         if checked.row and filters.match(permit, checked.row):
@@ -78,7 +82,9 @@ def build_report(permits: Iterable[tuple[Manifest, Checked]], filters: Filters, 
         if checked.error:
             failures.append(f"ResourcePermit {place_of(permit)} fails verification: {checked.error}")
     rows.sort(key=lambda each: (each[0].start, each[0].namespace, each[0].name))
-    return Report(rows, failures, [*_notes([trail for _, trail in rows], filters), *filter(None, gaps)])
+    missing = list(filter(None, gaps))
+    notes = [*_notes([trail for _, trail in rows], filters), *missing, *filter(None, [unverified])]
+    return Report(rows, failures, notes, missing)
 
 
 def _notes(trails: list[Trail], filters: Filters) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""Formats an access report as JSON and as CSV, which have the same fields."""
+"""Formats an access report as JSON and as CSV, which have the same fields for a permit."""
 
 import csv
 import io
@@ -33,26 +33,42 @@ _FIELDS: dict[str, Callable[[Row], Value]] = {
     "uid": lambda row: row.uid,
 }
 
+# A program may read the columns by their position, so new ones come last.
+_AFTER_TRAIL: dict[str, Callable[[Row], Value]] = {
+    "changes": lambda row: row.changes,
+    "ending": lambda row: row.ending.summary,
+    "endedBy": lambda row: row.ending.by,
+    "endReason": lambda row: row.ending.reason,
+    "endMessage": lambda row: row.ending.message,
+    "remains": lambda row: list(row.ending.remains),
+    "unchecked": lambda row: list(row.ending.unchecked),
+    "untraceable": lambda row: row.untraceable,
+}
+
 # Depending on its locale, a spreadsheet also starts a cell after a semicolon, and then ignores the quotes around the field.
 _FORMULA = re.compile(r"""(^|;)(?=[ "]*[-=+@\uff0b\uff0d\uff1d\uff20])""")
 
 
 def as_document(report: Report) -> Manifest:
     """The report as a JSON object."""
-    return {"permits": [_fields(*each) for each in report.rows], "failures": report.failures, "notes": report.notes}
+    permits = [_fields(*each) for each in report.rows]
+    return {"permits": permits, "failures": report.failures, "notes": report.notes, "gaps": report.gaps}
 
 
 def as_csv(report: Report) -> str:
-    """A header, and one line for each permit. An apostrophe precedes text that a spreadsheet would read as a formula."""
+    """A header, and one line for each permit. An apostrophe precedes text that a spreadsheet would read as a formula.
+
+    CSV has no place for a note, so each line has the gaps of the whole report.
+    """
     text = io.StringIO()
     writer = csv.writer(text, quoting=csv.QUOTE_ALL, lineterminator="\n")
-    writer.writerow([*_FIELDS, "trail", "changes"])
-    writer.writerows(map(_cell, _fields(*each).values()) for each in report.rows)
+    writer.writerow([*_FIELDS, "trail", *_AFTER_TRAIL, "gaps"])
+    writer.writerows(map(_cell, [*_fields(*each).values(), " ".join(report.gaps)]) for each in report.rows)
     return text.getvalue()
 
 
 def _fields(row: Row, trail: Trail) -> dict[str, Value]:
-    return {name: read(row) for name, read in _FIELDS.items()} | {"trail": str(trail), "changes": row.changes}
+    return {name: read(row) for name, read in (_FIELDS | {"trail": lambda _: str(trail)} | _AFTER_TRAIL).items()}
 
 
 def _cell(value: Value) -> str:

@@ -20,10 +20,12 @@ from manager.common.yaml_writer import to_yaml
 from manager.permits.status import count_approvals, obstacle, phase_end, span, who
 from policy.kube.timestamps import format_time
 from policy.overview.names import result_name, rollout_name
+from policy.permits.audit.ending import ending_of
 from policy.permits.audit.excess import excess_of
 from policy.permits.audit.period import period_of
 from policy.permits.permissions.access import for_review, namespaces_of
 from policy.permits.phases.schedule import time_limit
+from policy.permits.revocation.untraceable import untraceable_note
 from policy.plan.messages.failures import counted, some
 
 _JOINERS = "\N{ZERO WIDTH JOINER}\N{ZERO WIDTH NON-JOINER}"  # Persian, Indic scripts and emoji need them
@@ -85,7 +87,7 @@ _TEMPLATES.filters |= {each.__name__: each for each in (approvers, count_approva
 _TEMPLATES.filters |= {
     each.__name__: each for each in (automatic_and_start, breakable, for_review, namespaces_of, obstacle, some)
 }
-_TEMPLATES.filters |= {each.__name__: each for each in (coded, excess_of, period_of)}
+_TEMPLATES.filters |= {each.__name__: each for each in (coded, ending_of, excess_of, period_of, untraceable_note)}
 _TEMPLATES.filters |= {
     "explained": _format_message,
     "result_name": result_name,

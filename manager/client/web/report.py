@@ -1,6 +1,8 @@
 """The access report: who had which access, and who approved it."""
 
 import asyncio
+from datetime import UTC, tzinfo
+from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from aiohttp import web
 
@@ -25,21 +27,30 @@ async def show(page: Page) -> web.Response:
     try:
         filters = _filters(page)
     except Invalid as problem:
-        return page.render("report", problem, namespaces=namespaces)
+        return page.render("report", problem, namespaces=namespaces, zone=_zone(page))
     permits, unread = await _permits(page)
     check, unverified = await _checker(viewer, permits)
     checked = [(each, await derived(each, check)) for each in permits]
-    report = await asyncio.to_thread(build_report, checked, filters, (unread, unverified))
+    report = await asyncio.to_thread(build_report, checked, filters, [unread], unverified)
     if page.query("format") == "csv":
-        headers = {"Content-Disposition": 'attachment; filename="access-report.csv"'}
+        name = "-".join(filter(None, ("partial" if report.gaps else "", "access-report", page.namespace)))
+        headers = {"Content-Disposition": f'attachment; filename="{name}.csv"'}
         text = "\N{BYTE ORDER MARK}" + await asyncio.to_thread(as_csv, report)  # Excel needs the mark to detect UTF-8
         return web.Response(text=text, content_type="text/csv", headers=headers)
-    return page.render("report", report=report, part=page.slice(report.rows[::-1]), namespaces=namespaces)
+    return page.render("report", report=report, part=page.slice(report.rows[::-1]), namespaces=namespaces, zone=_zone(page))
+
+
+def _zone(page: Page) -> tzinfo:
+    """The browser's zone, in which the script shows all times. The page names the zone that was used."""
+    try:
+        return ZoneInfo(page.query("zone"))
+    except ZoneInfoNotFoundError, ValueError, OSError:  # OSError: the name is a directory in the zone database
+        return UTC
 
 
 def _filters(page: Page) -> Filters:
     try:
-        since, until = parse_period(page.query("since"), page.query("until"), page.viewer.now())
+        since, until = parse_period(page.query("since"), page.query("until"), page.viewer.now(), _zone(page))
     except ValueError as error:
         raise Invalid(Reason.INVALID, str(error)) from None
     names = {name: page.query(name) for name in ("user", "approver", "template")}

@@ -2,22 +2,24 @@
 
 import re
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import UTC, datetime, time, tzinfo
 
 from apis.copyhold.duration import extended_seconds
-from apis.meta import RBAC, Manifest, Ref
+from apis.meta import RBAC, Key, Manifest, Ref, text_at
 from policy.kube.timestamps import EARLIEST, LATEST, later, parse_time
+from policy.permits.audit.ending import Ending, ending_of
 from policy.permits.audit.excess import Excess, excess_of
 from policy.permits.audit.period import period_of
 from policy.permits.exceptions.preview import changed_fields
 from policy.permits.notifications.summary import summarize
-from policy.permits.permissions.access import access_of, namespaces_of
+from policy.permits.permissions.access import access_of, for_review, namespaces_of
 from policy.permits.permissions.grantees import is_grantee
 from policy.permits.permissions.grants import ANYBODY
 from policy.permits.permissions.risks import Risk, risks_of
 from policy.permits.phases.schedule import active_of
 from policy.permits.reasons import TransitionReason
 from policy.permits.revocation.fail_safe import without_timers
+from policy.permits.revocation.untraceable import untraceable_note
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -42,6 +44,9 @@ class Row:
     end: datetime | None
     planned_end: datetime | None
     findings: list[Excess]
+    holders: list[str]
+    ending: Ending
+    untraceable: str
 
     @property
     def access(self) -> list[str]:
@@ -49,11 +54,25 @@ class Row:
         whole = [name for name in self.objects if not any(change.startswith(f"{name} ") for change in self.changes)]
         return [*self.roles, *self.changes, *whole]
 
-    @property
-    def holders(self) -> list[str]:
-        """The subjects for display. Other objects than roles and bindings count for the requester."""
-        names = ["unknown subjects" if each == ANYBODY else each.removeprefix("User/") for each in self.subjects]
-        return list(dict.fromkeys([self.requester, *names])) if self.objects or not names else names
+
+def holders_of(permit: Manifest) -> list[str]:
+    """Who gets the access, for display. Other objects than roles and bindings count for the requester."""
+    status = permit.get("status") or {}
+    subjects = sorted({str(grant["subject"]) for grant in _grants(status)})
+    names = ["unknown subjects" if each == ANYBODY else each.removeprefix("User/") for each in subjects]
+    requester = text_at(permit, "spec", "requester", "name")
+    is_for_requester = not names or ("request" in status and _objects(status))
+    return list(dict.fromkeys(filter(None, [requester, *names]))) if is_for_requester else names
+
+
+def _grants(status: Manifest) -> list[Manifest]:
+    return [*(for_review(status).get("grants") or ()), *(active_of(status).get("addedGrants") or ())]
+
+
+def _objects(status: Manifest) -> list[Key]:
+    """The targets that the grants do not describe."""
+    targets = [Ref.of(target).key for group in without_timers(status)["request"]["resources"] for target in group["targets"]]
+    return [key for key in targets if key.group != RBAC] if _grants(status) else targets
 
 
 def row_of(permit: Manifest) -> Row | None:
@@ -63,11 +82,9 @@ def row_of(permit: Manifest) -> Row | None:
     if not period.start:
         return None
     begun = [each for each in status["transitions"] if each["reason"] == TransitionReason.ACTIVATION_BEGUN][-1]
-    grants = [*(status.get("grants") or ()), *(active_of(status).get("addedGrants") or ())]
-    targets = [Ref.of(target).key for group in without_timers(status)["request"]["resources"] for target in group["targets"]]
-    objects = [key for key in targets if key.group != RBAC] if grants else targets
+    grants, objects = _grants(status), _objects(status)
     places = [{"namespace": key.name if key.kind == "Namespace" else key.namespace} for key in objects]
-    # Every ServiceAccount may read some URLs, so each permit for a workload would otherwise be cluster-wide.
+    # A URL is in no namespace, and access to it does not make the other grants cluster-wide.
     places += [grant for grant in grants if not grant.get("nonResourceURLs")]
     return Row(
         namespace=str(metadata["namespace"]),
@@ -88,6 +105,9 @@ def row_of(permit: Manifest) -> Row | None:
         end=parse_time(period.end) if period.end else None,
         planned_end=parse_time(begun["until"]) if begun.get("until") else None,
         findings=excess_of(status),
+        holders=holders_of(permit),
+        ending=ending_of(permit),
+        untraceable=untraceable_note(status),
     )
 
 
@@ -114,20 +134,22 @@ class Filters:
         )
 
 
-def parse_period(since: str, until: str, now: datetime) -> tuple[datetime, datetime]:
-    """The first and the last moment. A date includes its whole day. Raises ValueError, which starts with the field's name."""
-    first = _moment("since", since, "00:00:00", now) if since else EARLIEST
-    last = _moment("until", until, "23:59:59", now) if until else LATEST
+def parse_period(since: str, until: str, now: datetime, zone: tzinfo = UTC) -> tuple[datetime, datetime]:
+    """The first and the last moment. A date includes its whole day in `zone`. Raises ValueError with the field's name first."""
+    first = _moment("since", since, time(tzinfo=zone), now) if since else EARLIEST
+    last = _moment("until", until, time(23, 59, 59, tzinfo=zone, fold=1), now) if until else LATEST
     if first > last:
         raise ValueError(f"since: {since} is after the end of the period, {until}: swap the two values")
     return first, last
 
 
-def _moment(field: str, text: str, time_of_day: str, now: datetime) -> datetime:
+def _moment(field: str, text: str, time_of_day: time, now: datetime) -> datetime:
     try:
         if "-" not in text:
             return later(now, -min(extended_seconds(text), now.timestamp()))
-        return parse_time(f"{text}T{time_of_day}Z" if re.fullmatch(r"[-\d]+", text) else text)
+        if re.fullmatch(r"[-\d]+", text):
+            return datetime.combine(parse_time(f"{text}T00:00:00Z"), time_of_day)
+        return parse_time(text)
     except ValueError:
         forms = "a date such as 2026-08-31, a time such as 2026-08-31T10:00:00Z, or an age such as 30d"
         raise ValueError(f"{field}: {text[:80]!r} is not a time: write {forms}") from None

@@ -191,3 +191,13 @@ def test_an_open_page_follows_the_end_of_its_session(permits: Permits, browser: 
         page.bring_to_front()
         expect(page.locator("header")).to_contain_text(carol)
         expect(page.locator("#review [name=message]")).to_have_value("")
+
+
+def test_the_report_filters_by_the_days_of_the_browser(permits: Permits, console: Start, visit: Visit) -> None:
+    page = visit(console(permits.bob), timezone_id="Asia/Tokyo")
+    page.goto("report")
+    page.fill("[name=since]", "2026-03-01")
+    page.click("#filters button")
+    expect(page.locator("#report-filters")).to_contain_text("days in Asia/Tokyo")
+    page.goto("report?until=2026-03-01&zone=Europe/Berlin")
+    expect(page.locator("#report-filters")).to_contain_text("days in Asia/Tokyo")

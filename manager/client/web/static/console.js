@@ -110,6 +110,7 @@ function setText(element, text) {
 // Times
 
 const ZONE = new Intl.DateTimeFormat(undefined, { timeZoneName: "short" });
+const ZONE_NAME = ZONE.resolvedOptions().timeZone ?? "UTC";
 
 /** A time in the browser's zone, such as 2026-03-01 13:00:00 GMT+1. */
 function localTime(stamp) {
@@ -125,6 +126,16 @@ function localize(page) {
   for (const time of page.querySelectorAll("time:not(.countdown)")) setText(time, localTime(time.dateTime));
   for (const time of page.querySelectorAll(".countdown")) time.title = localTime(time.dateTime);
   for (const cell of page.querySelectorAll("[data-applied]")) cell.dataset.applied = localTime(cell.dataset.applied);
+  for (const input of page.querySelectorAll("#filters [name=zone]")) input.value = ZONE_NAME;
+}
+
+/** The dates in a link mean days in the zone that this browser shows. */
+function adoptZone() {
+  const address = new URL(location.href);
+  const query = address.searchParams;
+  if (!(query.get("since") || query.get("until")) || query.get("zone") === ZONE_NAME) return;
+  query.set("zone", ZONE_NAME);
+  location.replace(address);
 }
 
 function tick() {
@@ -198,6 +209,7 @@ live.addEventListener("click", select); // Safari does not focus a clicked butto
 live.addEventListener("keydown", move);
 
 if (find("main > .notice.good")) sessionStorage.removeItem(DRAFT);
+adoptZone();
 localize(document);
 settle();
 setInterval(tick, 500);

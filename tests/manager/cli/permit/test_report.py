@@ -41,7 +41,8 @@ def test_the_latest_export_of_a_permit_is_listed_with_its_real_end() -> None:
     earlier = exported(life)
     result = report("", exported(life.ask("Expired", BOB)), earlier)
     assert [" ".join(line.split()) for line in result.stdout.splitlines()[1:]] == [
-        "solar/inc-1042 alice Role solar/reader solar bob, carol 2026-03-01T12:00:04Z 2026-03-01T12:00:06Z verified -"
+        "solar/inc-1042 alice Role solar/reader solar bob, carol 2026-03-01T12:00:04Z 2026-03-01T12:00:06Z verified - "
+        "revoked by bob -"
     ]
     assert "Verified 1 of 1 audit trail.\nPermits past their keepFor" in result.stderr
 
@@ -129,9 +130,43 @@ def test_a_permit_for_a_workload_names_its_requester_and_is_not_cluster_wide() -
     permit = Life().active().permit
     workload = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web", "namespace": "solar"}}
     permit["status"]["request"]["resources"] = [{"targets": [workload]}]
-    permit["status"]["grants"] = [{"subject": "ServiceAccount/solar/default", "verbs": ["get"], "nonResourceURLs": ["/openid"]}]
-    row = row_of(permit)
-    assert (row.where, row.holders) == (["solar"], ["alice", "ServiceAccount/solar/default"])
+    account = {"subject": "ServiceAccount/solar/default", "verbs": ["get"]}
+    via = "Deployment solar/web through ClusterRoleBinding system:cluster-trust-bundle-discovery"
+    permit["status"]["grants"] = [
+        account | {"apiGroups": ["certificates.k8s.io"], "resources": ["clustertrustbundles"], "via": via}
+    ]
+    assert (row_of(permit).where, row_of(permit).holders) == (["solar"], ["alice"])
+    permit["status"]["grants"].append(account | {"nonResourceURLs": ["/metrics"]})
+    assert (row_of(permit).where, row_of(permit).holders) == (["solar"], ["alice", "ServiceAccount/solar/default"])
+
+
+def test_every_format_says_who_ended_a_permit_why_and_what_remains() -> None:
+    life = widened("serviceaccounts/token").ask("Expired", BOB, review={"message": "=left"})
+    life.status["active"]["addedGrants"][0]["verbs"] = ["create"]
+    life.status["active"]["remains"] = {"count": 1, "objects": [{"kind": "ClusterRoleBinding", "name": "x", "change": "Created"}]}
+    (row,), (line,) = rows("", exported(life)), csv.DictReader(report("-o csv", exported(life)).stdout.splitlines())
+    fields, remains, note = (
+        ("endedBy", "endReason", "endMessage", "remains"),
+        "ClusterRoleBinding x (created)",
+        row["untraceable"],
+    )
+    assert [row[each] for each in fields] == ["bob", "ExpiredByUser", "=left", [remains]]
+    assert [line[each] for each in (*fields, "untraceable")] == ["bob", "ExpiredByUser", "'=left", remains, note]
+    assert list(line).index("changes") == 19
+    listed = "".join(table([life.permit], life.now, namespaces=False, wide=True))
+    shown = "".join(each.text for each in whole(life.permit, life.now))
+    for text in (report("", exported(life)).output, shown, listed):
+        assert ("revoked by bob: =left" in text, remains in text) == (True, True)
+        assert ("has created ServiceAccount tokens" in text) == (text is not listed)
+    assert "revoked by bob" in "".join(table([life.permit], life.now, namespaces=True))
+
+
+def test_the_list_names_the_holder_if_that_is_not_the_requester() -> None:
+    life = Life().active()
+    assert "FOR" not in next(table([life.permit], life.now, namespaces=False))
+    life.status["grants"][0]["subject"] = "User/dave"
+    header, line = table([life.permit], life.now, namespaces=False)
+    assert line[header.index("FOR") :].startswith("dave")
 
 
 def test_an_unknown_key_names_the_flags_for_both_sets() -> None:

@@ -1,0 +1,62 @@
+"""What the report and the lists say about the holder, the period and the end of a permit."""
+
+import csv
+from unittest.mock import AsyncMock
+
+import pytest
+
+from apis.meta import Manifest
+from manager.client.web.viewer import Found
+from tests.manager.permits.lifecycle import BOB, Life
+from tests.manager.web.test_pages import serve_objects, versioned
+from tests.support.console import MARKUP
+
+
+def serve(served, permit: Manifest, gap: str = "") -> None:
+    """Let the console read this permit."""
+    serve_objects(served, {"inc-1042": versioned(permit)})
+    served.viewer.find = AsyncMock(return_value=Found([versioned(permit)], gap, ("solar",) if gap else ()))
+    served.viewer.all_namespaces = AsyncMock(return_value=[])
+
+
+@pytest.mark.parametrize(
+    ("zone", "day", "named"),
+    [
+        ("", "01", "UTC"),
+        ("Pacific/Auckland", "02", "Pacific/Auckland"),
+        ("Pacific", "01", "UTC"),
+        ("../x", "01", "UTC"),
+        ("Etc/Unknown", "01", "UTC"),
+    ],
+)
+async def test_a_date_is_a_day_in_the_zone_of_the_browser(served, zone: str, day: str, named: str) -> None:
+    """The permit was active at noon in UTC."""
+    serve(served, Life().active().ask("Expired", BOB).permit)
+    for each in ("01", "02"):
+        text = (await served.client.get(f"/report?since=2026-03-{each}&until=2026-03-{each}&zone={zone}")).text
+        assert ("solar/inc-1042" in text, f"days in {named}." in text) == (each == day, True)
+
+
+@pytest.mark.parametrize("gap", ["", "only solar"])
+async def test_a_partial_report_says_so_on_the_page_and_in_its_file(served, gap: str) -> None:
+    serve(served, Life().active().permit, gap)
+    page, file = [await served.client.get(path) for path in ("/report", "/report?format=csv")]
+    (row,) = csv.DictReader(file.text.splitlines())
+    assert ("report is partial" in page.text, "partial" in file.headers["Content-Disposition"]) == (bool(gap), bool(gap))
+    assert row["gaps"] == gap
+
+
+async def test_the_active_list_names_the_holder_first(served) -> None:
+    permit = Life().active().permit
+    permit["status"]["grants"][0]["subject"] = "User/dave"
+    serve(served, permit)
+    assert "<bdi>dave</bdi></strong>, requested by <bdi>alice" in (await served.client.get("/permits?list=active")).text
+
+
+@pytest.mark.parametrize("path", ["/permits?list=all", "/report", "/permits/solar/inc-1042"])
+async def test_each_page_says_who_ended_a_permit_why_and_what_remains(served, path: str) -> None:
+    life = Life().active().ask("Expired", BOB, review={"message": f"left {MARKUP}"})
+    life.status["active"]["remains"] = {"count": 1, "objects": [{"kind": "Role", "name": MARKUP, "change": "Created"}]}
+    serve(served, life.permit)
+    text = (await served.client.get(path)).text
+    assert ("Revoked by bob</bdi>: <bdi>left" in text, "at its end: Role" in text, "<img src=x" in text) == (True, True, False)
