@@ -10,6 +10,8 @@ import re
 import sys
 from collections import Counter
 from collections.abc import Iterator
+from contextlib import nullcontext
+from io import IncrementalNewlineDecoder
 from pathlib import Path
 from typing import Any
 
@@ -31,6 +33,7 @@ _ENCODINGS = (
     (re.compile(rb"\xfe\xff|\0[^\0]"), "UTF-16BE"),
     (re.compile(rb"\xff\xfe|[^\0]\0"), "UTF-16LE"),
 )
+_CHUNK = 64 * 1024
 _BLANKS = re.compile(r"[ \t\r\n\ufeff]*")
 
 
@@ -44,8 +47,41 @@ def read_text(path: str) -> str:
     try:
         data = sys.stdin.buffer.read() if path == STDIN else Path(path).read_bytes()
     except OSError as error:
-        raise Invalid(Reason.INVALID, f"{name_of(path)}: cannot be read: {error.strerror}") from error
+        raise _read_error(path, error) from error
     return decode(name_of(path), data)
+
+
+def read_lines(path: str) -> Iterator[str]:
+    """The lines of `read_text`, for a file that may not fit in memory. Raises Invalid."""
+    number, line = 1, ""
+    try:
+        with nullcontext(sys.stdin.buffer) if path == STDIN else Path(path).open("rb") as source:
+            data = source.read(_CHUNK)
+            encoding = encoding_of(data)
+            decoder = IncrementalNewlineDecoder(codecs.getincrementaldecoder(encoding)(), translate=True)
+            while True:
+                first, *others = decoder.decode(data, final=not data).split("\n")
+                line += first
+                for other in others:
+                    yield line.lstrip("\ufeff")
+                    number, line = number + 1, other
+                if not data:
+                    break
+                data = source.read(_CHUNK)
+    except OSError as error:
+        raise _read_error(path, error) from error
+    except UnicodeDecodeError as error:
+        raise _decode_error(name_of(path), encoding, error, number) from None
+    yield line.lstrip("\ufeff").removesuffix("\x1a")
+
+
+def _read_error(path: str, error: OSError) -> Invalid:
+    return Invalid(Reason.INVALID, f"{name_of(path)}: cannot be read: {error.strerror}")
+
+
+def _decode_error(name: str, encoding: str, error: UnicodeDecodeError, first_line: int = 1) -> Invalid:
+    line = first_line + error.object[: error.start].decode(encoding).count("\n")
+    return Invalid(Reason.INVALID, f"{name} line {line}: is not text in {encoding}: save the file as UTF-8")
 
 
 def encoding_of(data: bytes) -> str:
@@ -59,8 +95,7 @@ def decode(name: str, data: bytes) -> str:
     try:
         text = codecs.decode(data, encoding)
     except UnicodeDecodeError as error:
-        line = data[: error.start].decode(encoding).count("\n") + 1
-        raise Invalid(Reason.INVALID, f"{name} line {line}: is not text in {encoding}: save the file as UTF-8") from None
+        raise _decode_error(name, encoding, error) from None
     # `cat` leaves the byte order mark of each file at the start of a line. `copy` on Windows appends Ctrl-Z.
     return re.sub(r"(?m)^\ufeff+", "", re.sub(r"\r\n?", "\n", text)).removesuffix("\x1a")
 

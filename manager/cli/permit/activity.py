@@ -82,14 +82,12 @@ async def _fetch(access: Access, name: str) -> Manifest:
 def _exported(path: str, namespace: str, name: str) -> Manifest:
     """The selected permit of a file. If an archive has several versions of it, this is the one with the longest audit trail."""
     from manager.client.permits.export import permits_in, read
-    from manager.client.permits.trail import transitions_of
 
     named = [each for each in permits_in(read(path)) if name in ("", each["metadata"].get("name"))]
     found = [each for each in named if namespace in ("", each["metadata"].get("namespace"))]
     if not found:
         raise Gone(f"{path} contains no such ResourcePermit: pass a file from `permit export`, and check --name and --namespace")
-    count = len({str(each["metadata"].get("uid")) for each in found})
-    if count > 1:
+    if len(found) > 1:
         remedy = "select one with --name and --namespace, or several with -A or --since"
-        raise click.UsageError(f"{path} contains {count} matching ResourcePermits: {remedy}")
-    return max(found, key=lambda each: len(transitions_of(each)))
+        raise click.UsageError(f"{path} contains {len(found)} matching ResourcePermits: {remedy}")
+    return found[0]

@@ -1,6 +1,6 @@
 """Reads the permits and the public keys for an access report, from the cluster or from exports."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import field, replace
 from functools import cache
 
@@ -11,8 +11,7 @@ from apis.values import value_class
 from manager.cli.permit.options import Access
 from manager.client.permits import client, export
 from manager.client.permits.report import OTHER_NAMESPACES
-from manager.client.permits.trail import cluster_keys, transitions_of
-from manager.permits.status import place_of
+from manager.client.permits.trail import cluster_keys
 
 
 @value_class
@@ -47,7 +46,7 @@ async def read_permits(access: Access, exports: Mapping[str, Sequence[Manifest]]
     """The permits among the objects of these files, or else those of the cluster."""
     if exports:
         permits = (each for path, objects in exports.items() for each in _exported(path, objects))
-        sources = Sources(_latest(permits), access.namespace)
+        sources = Sources(export.distinct(permits), access.namespace)
     else:
         sources = await _from_cluster(access, everywhere=everywhere)
     return replace(sources, namespace="") if everywhere else sources
@@ -70,9 +69,3 @@ def _exported(path: str, objects: Sequence[Manifest]) -> list[Manifest]:
     if objects and not permits:
         raise Invalid(Reason.INVALID, f"{path} contains no ResourcePermit: pass a file from `permit export`")
     return permits
-
-
-def _latest(versions: Iterable[Manifest]) -> list[Manifest]:
-    """Of several exports of one permit, the one with the longest audit trail."""
-    ordered = sorted(versions, key=lambda each: len(transitions_of(each)))
-    return list({(place_of(each), str(each["metadata"].get("uid"))): each for each in ordered}.values())

@@ -1,6 +1,6 @@
 """Verifies and formats a permit's audit trail: each transition, whether it is intact, and any other verification failures."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from apis.meta import Manifest
 from apis.problems import Invalid, Problem
@@ -45,27 +45,31 @@ def verdict(permit: Manifest, public: Mapping[str, bytes], *, known: str = "") -
     return TrailReport(lines, f"{place_of(permit)}: {findings[0]}" if findings else "")
 
 
-def verdict_of_lines(lines: Sequence[Line], public: Mapping[str, bytes], *, known: str = "") -> TrailReport:
-    """Check the permit on each line. `known` is the hash of a transition that must be in one of the trails. Pure."""
-    shown: list[StyledLine] = []
-    failed: list[str] = []
-    hashes: set[str] = set()
-    for line in lines:
-        try:
-            permit = _verified_permit(line, public)
-        except Invalid as problem:
-            failed.append(str(problem))
-            shown.append(StyledLine(f"BROKEN  {problem}", _STYLES["BROKEN"]))
+class LineVerdicts:
+    """Checks the permit on each line while the results are printed. `broken` is known after the last result."""
+
+    def __init__(self) -> None:
+        self.broken = ""
+
+    def of(self, lines: Iterable[Line], public: Mapping[str, bytes], *, known: str = "") -> Iterator[StyledLine]:
+        """`known` is the hash of a transition that must be in one of the trails."""
+        count, failures, first, is_missing = 0, 0, "", bool(known)
+        for line in lines:
+            count += 1
+            try:
+                permit = _verified_permit(line, public)
+            except Invalid as problem:
+                failures, first = failures + 1, first or str(problem)
+                yield StyledLine(f"BROKEN  {problem}", _STYLES["BROKEN"])
+            else:
+                is_missing = is_missing and all(each["hash"] != known for each in transitions_of(permit))
+                yield StyledLine(f"ok      line {line.number}: {place_of(permit)}: {_describe_verified(permit)}", _STYLES["ok"])
+        if failures:
+            self.broken = f"{failures} of {count} lines failed; the first is {first}"
+        elif is_missing:
+            self.broken = f"no permit has the transition {known}: a line or the end of an audit trail is missing"
         else:
-            hashes.update(each["hash"] for each in transitions_of(permit))
-            shown.append(
-                StyledLine(f"ok      line {line.number}: {place_of(permit)}: {_describe_verified(permit)}", _STYLES["ok"])
-            )
-    if failed:
-        return TrailReport(tuple(shown), f"{len(failed)} of {len(lines)} lines failed; the first is {failed[0]}")
-    if known and known not in hashes:
-        return TrailReport(tuple(shown), f"no permit has the transition {known}: a line or the end of an audit trail is missing")
-    return TrailReport((*shown, StyledLine(f"proved: all {len(lines)} lines", "green")), "")
+            yield StyledLine(f"proved: all {count} lines", "green")
 
 
 def _verified_permit(line: Line, public: Mapping[str, bytes]) -> Manifest:

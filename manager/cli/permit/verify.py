@@ -1,5 +1,7 @@
 """`copyhold permit verify` and `export`: verify a permit's audit trail, with or without a cluster."""
 
+from contextlib import ExitStack
+
 import click
 
 from manager.cli.common import FILE, in_loop, put, say
@@ -45,34 +47,42 @@ def verify(access: Access, permit: str, keys: tuple[str, ...], known: str, keys_
       copyhold permit verify archive.jsonl --keys keys.yaml
       copyhold permit verify archive.jsonl --keys replaced-keys.yaml --keys keys.yaml
     """
-    from manager.cli.permit.trail import verdict, verdict_of_lines
+    from manager.cli.permit.trail import LineVerdicts, verdict
     from manager.client.permits import client
     from manager.client.permits import export as exports
     from manager.client.permits.trail import cluster_keys
     from manager.permits.signing.verify import lacks_only_keys
 
-    async def work() -> int:
-        archive = exports.read_archive(permit) if exports.is_file(permit) else None
-        lines = archive.lines if archive else ()
-        found = exports.permit_in(archive.objects, permit) if archive and not lines else None
+    async def work(stack: ExitStack) -> int:
         public: dict[str, bytes] = {}
-        for file in keys:  # standard input can be read only once
-            public |= exports.keys_in(archive.objects if archive and file == permit else exports.read(file), file)
+        read = stack.enter_context(exports.rereadable(permit)) if permit in keys else lambda: exports.read_archive(permit)
+        for file in keys:
+            public |= exports.keys_in(exports.distinct(read().all_objects()) if file == permit else exports.read(file), file)
+        archive = read() if exports.is_file(permit) else None
+        lines = archive.lines if archive else None
+        found = exports.permit_in(archive.objects, permit) if archive and not lines else {}
         if not keys or archive is None:
             async with access.connect(needs_controller=False) as connection:
                 if archive is None:
                     found = await client.fetch(connection, permit)
                 if not keys:
                     public |= await cluster_keys(connection.cluster, keys_namespace)
-        said = verdict_of_lines(lines, public, known=known) if found is None else verdict(found, public, known=known)
+        if lines:
+            verdicts = LineVerdicts()
+            put(verdicts.of(lines, public, known=known))
+            if verdicts.broken:
+                say(f"copyhold: {permit}: {verdicts.broken}")
+            return FAILED if verdicts.broken else DONE
+        said = verdict(found, public, known=known)
         put(said.lines)
         if said.broken:
-            say(f"copyhold: {permit}: {said.broken}" if lines else f"copyhold: ResourcePermit {said.broken}")
-        if found is not None and lacks_only_keys(found, public):
+            say(f"copyhold: ResourcePermit {said.broken}")
+        if lacks_only_keys(found, public):
             say("If the keys were replaced, pass both sets: --keys REPLACED --keys CURRENT")
         return FAILED if said.broken else DONE
 
-    return in_loop(work())
+    with ExitStack() as files:
+        return in_loop(work(files))
 
 
 @click.command(cls=Named)

@@ -4,8 +4,11 @@ The keys in an export prove who signed only if the file comes from a trusted sou
 points it to.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from itertools import chain
 from pathlib import Path
+from tempfile import TemporaryFile
 from typing import Any
 
 import orjson
@@ -15,10 +18,11 @@ from apis.meta import Manifest
 from apis.problems import Gone, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
-from manager.dryrun.files import name_of, parse, read_text
+from manager.dryrun.files import name_of, parse, read_lines
 from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import CONFIG_MAPS
 from manager.permits.signing.keys import NAME, public_keys
+from manager.permits.status import place_of, status_of
 
 LARGEST = 16_000_000
 """The maximum length of a YAML file."""
@@ -43,51 +47,107 @@ class Line:
 
 @value_class
 class Archive:
-    """The content of a file: all objects, including those in lists. `lines` is empty unless it has several JSON lines."""
+    """The content of a file: the objects of its documents, or else several JSON lines, which can be iterated only once."""
 
-    objects: tuple[Manifest, ...]
-    lines: tuple[Line, ...] = ()
+    objects: tuple[Manifest, ...] = ()
+    lines: Iterable[Line] | None = None
+
+    def all_objects(self) -> Iterator[Manifest]:
+        """The objects, without the lines that are not JSON."""
+        return chain(self.objects, (each for line in self.lines or () for each in line.objects or ()))
 
 
-def read(path: str) -> tuple[Manifest, ...]:
-    """The objects in a file, including the items of lists. Raises Gone and Invalid."""
-    archive = read_archive(path)
-    for line in archive.lines:
+def read(path: str) -> list[Manifest]:
+    """The distinct objects in a file, including the items of lists. Raises Gone and Invalid."""
+    return distinct(_checked_objects(path))
+
+
+def _checked_objects(path: str) -> Iterator[Manifest]:
+    archive, number = read_archive(path), 0
+    for line in archive.lines or [Line(1, archive.objects)]:
         if line.objects is None:
             raise _unreadable_error(path, f"line {line.number}: it is not JSON")
-    for number, each in enumerate(archive.objects, 1):
-        if not (_is_notification(each) or (each.get("kind") and _has_metadata(each))):
-            remedy = "pass the output of `permit export` or of `kubectl get -o json`"
-            raise _unreadable_error(name_of(path), f"entry {number} is not a Kubernetes object: {remedy}")
-    return archive.objects
+        for each in line.objects:
+            number += 1
+            if not (_is_notification(each) or (each.get("kind") and _has_metadata(each))):
+                remedy = "pass the output of `permit export` or of `kubectl get -o json`"
+                raise _unreadable_error(name_of(path), f"entry {number} is not a Kubernetes object: {remedy}")
+            yield each
+
+
+def distinct(objects: Iterable[Manifest]) -> list[Manifest]:
+    """Each set of keys once, and of each permit the last version with the longest audit trail. An archive repeats both daily."""
+    kept: dict[Hashable, Manifest] = {}
+    for each in objects:
+        identity = _identity(each)
+        if _trail_length(each) >= _trail_length(kept.get(identity, {})):
+            kept[identity] = each
+    return list(kept.values())
+
+
+def _identity(one: Manifest) -> Hashable:
+    """Other kinds are never used, so one object stands for all of its kind."""
+    if permits_in([one]):
+        return place_of(one), str(one["metadata"].get("uid"))
+    return repr(one.get("data")) if one.get("kind") == "ConfigMap" else str(one.get("kind"))
+
+
+def _trail_length(one: Manifest) -> int:
+    entries = status_of(one).get("transitions")
+    return len(entries) if isinstance(entries, list) else 0
 
 
 def read_archive(path: str) -> Archive:
     """Read JSON, YAML or JSON lines. A bad line among JSON lines is returned, not raised. Raises Gone and Invalid."""
-    text = _text(path)
-    archive = None if text.lstrip().startswith(_YAML_STARTS) else _json_lines(text)
-    if archive is not None and len(archive.lines) > 1 and not _is_json(text):
-        return archive
-    return Archive(tuple(each for _, one in parse(name_of(path), text, LARGEST) if one is not None for each in _flatten(one)))
+    return _archive(path, _texts(path))
 
 
-def _is_json(text: str) -> bool:
-    return _line(1, text).objects is not None
+@contextmanager
+def rereadable(path: str) -> Iterator[Callable[[], Archive]]:
+    """A `read_archive` that can be called several times. A pipe is copied to a temporary file."""
+    if path != STANDARD_INPUT and Path(path).is_file():
+        yield lambda: read_archive(path)
+        return
+    with TemporaryFile("w+", encoding="utf-8", newline="\n") as copy:
+        copy.writelines(f"{text}\n" for text in _texts(path))
+
+        def again() -> Archive:
+            copy.seek(0)
+            return _archive(path, (text.removesuffix("\n") for text in copy))
+
+        yield again
 
 
-def _text(path: str) -> str:
+def _texts(path: str) -> Iterator[str]:
     if path != STANDARD_INPUT and not Path(path).exists():
         raise Gone(f"{path}: no such file: correct the path")
-    return read_text(path)
+    return read_lines(path)
 
 
-def _json_lines(text: str) -> Archive | None:
-    """None if no line starts with an object. An indented one may be the value of an annotation in YAML."""
-    texts = text.split("\n")
-    lines = tuple(_line(number, line) for number, line in enumerate(texts, 1) if line.strip())
-    if not any(line.objects and texts[line.number - 1].startswith("{") for line in lines):
-        return None
-    return Archive(tuple(each for line in lines for each in line.objects or ()), lines)
+def _archive(path: str, texts: Iterator[str]) -> Archive:
+    """Two successive lines with an object cannot be part of one document, so the rest of such a file is not read in advance."""
+    head: list[str] = []
+    successive = 0
+    for text in texts:
+        head.append(text)
+        if text.strip():
+            successive = successive + 1 if _is_object(text) else 0
+        if successive > 1:
+            break
+    start = "\n".join(head)
+    if not start.lstrip().startswith(_YAML_STARTS) and _are_json_lines(head) and _line(1, start).objects is None:
+        return Archive(lines=(_line(number, text) for number, text in enumerate(chain(head, texts), 1) if text.strip()))
+    documents = parse(name_of(path), "\n".join(chain([start], texts)), LARGEST)
+    return Archive(tuple(each for _, one in documents if one is not None for each in _flatten(one)))
+
+
+def _are_json_lines(texts: Sequence[str]) -> bool:
+    return sum(bool(text.strip()) for text in texts) > 1 and any(map(_is_object, texts))
+
+
+def _is_object(text: str) -> bool:
+    """An indented object may be the value of an annotation in YAML."""
+    return text.startswith("{") and bool(_line(1, text).objects)
 
 
 def _line(number: int, text: str) -> Line:

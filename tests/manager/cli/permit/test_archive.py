@@ -1,6 +1,7 @@
 """`permit export` of many permits as JSON lines, and `permit verify` of such a file."""
 
 import json
+import tracemalloc
 from collections.abc import Callable
 from datetime import timedelta
 from pathlib import Path
@@ -10,6 +11,8 @@ import yaml
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest
+from apis.problems import Invalid
+from manager.dryrun import files
 from manager.permits.export import bundle
 from manager.permits.status import is_recent
 from policy.permits.phases.transition import Transition
@@ -117,3 +120,34 @@ def test_a_known_hash_must_be_on_one_of_the_lines() -> None:
     """This detects a line that was removed."""
     words = ("verify", "-", "--keys", "-", "--known", active()["status"]["transitions"][-1]["hash"])
     assert [call(*words, stdin="\n".join(lines)).exit_code for lines in (LINES, LINES[::2])] == [0, 1]
+
+
+@pytest.mark.parametrize("command", ["report", "verify"])
+def test_memory_does_not_follow_the_size_of_an_archive(command: str, tmp_path: Path) -> None:
+    path, line = tmp_path / "archive.jsonl", json.dumps(bundle(permit(reason="x" * 100_000), keys())) + "\n"
+    words = (command, str(path), "--keys", str(path))
+    path.write_text(line * 2)
+    call(*words)  # it imports the modules
+    path.write_text(line * 100)
+    tracemalloc.start()
+    try:
+        code, peak = call(*words).exit_code, tracemalloc.get_traced_memory()[1]
+    finally:
+        tracemalloc.stop()
+    assert (code, peak < path.stat().st_size / 2) == (0, True)
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "utf-32-be"])
+def test_lines_are_the_same_text_wherever_a_piece_of_the_file_ends(encoding: str, tmp_path: Path, monkeypatch) -> None:
+    path = tmp_path / "file"
+    path.write_bytes("a\r\n\ufeffü漢\r\r\n\u2028😀\n\x1a".encode(encoding))
+    for size in range(4, 12):
+        monkeypatch.setattr(files, "_CHUNK", size)
+        assert list(files.read_lines(str(path))) == files.read_text(str(path)).split("\n")
+
+
+def test_a_late_line_that_is_not_text_is_named(tmp_path: Path) -> None:
+    path = tmp_path / "file"
+    path.write_bytes(b"abc\n" * 50_000 + b"\xff")
+    with pytest.raises(Invalid, match="line 50001: is not text"):
+        list(files.read_lines(str(path)))
