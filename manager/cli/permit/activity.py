@@ -73,10 +73,10 @@ def activity(
 
 
 async def _fetch(access: Access, name: str) -> Manifest:
-    from manager.client.permits import client
+    from manager.client.permits import records
 
     async with access.connect(needs_controller=False) as connection:
-        return await client.fetch(connection, name)
+        return await records.fetch(connection, name)
 
 
 def _exported(path: str, namespace: str, name: str) -> Manifest:

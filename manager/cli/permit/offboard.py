@@ -14,7 +14,7 @@ from manager.cli.outage import error_lines
 from manager.cli.permit import grants
 from manager.cli.permit.options import DONE, FAILED, USAGE, program, warn_once
 from manager.cli.permit.table import table
-from manager.client.permits import client
+from manager.client.permits import client, records
 from manager.client.permits.identity import preset_for
 from manager.client.permits.session import Session
 from manager.client.permits.transition import request_transition
@@ -77,7 +77,8 @@ async def expire_user(connection: Session, user: str, message: str | None, *, ev
     settled = await asyncio.gather(
         *(_settled(_in_namespace_of(connection, each), each) for each in own if phase_of(each) in ENDED)
     )
-    ended = [permit for permit, _ in settled]
+    recorded, gap = await records.recorded_permits(connection) if everywhere else ([], "")
+    ended = records.with_records([permit for permit, _ in settled], permits_of(user, recorded, preset))
     problems += [problem for _, problem in settled if problem]
     problems += [problem async for problem in _lasting_bindings(connection, user, ended)]
     where = "any namespace" if everywhere else f"namespace {connection.namespace} (add -A for all namespaces)"
@@ -86,7 +87,7 @@ async def expire_user(connection: Session, user: str, message: str | None, *, ev
     else:
         click.echo(plain(f"{user} has no {'remaining ' if confirmed else ''}permit in {where}"))
     others = [each for each in in_ending_order(permits) if each["metadata"]["uid"] not in uids]
-    for line in (*_remains(ended), *problems, *_caveats(user, others)):
+    for line in (*_remains(ended), *problems, *_caveats(user, others), *filter(None, [gap])):
         say(f"copyhold: {line}")
     return FAILED if problems else DONE
 

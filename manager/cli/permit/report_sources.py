@@ -9,7 +9,7 @@ from apis.problems import Forbidden, Invalid, Problem
 from apis.reasons import Reason
 from apis.values import value_class
 from manager.cli.permit.options import Access
-from manager.client.permits import client, export
+from manager.client.permits import client, export, records
 from manager.client.permits.report import OTHER_NAMESPACES
 from manager.client.permits.trail import cluster_keys
 
@@ -56,11 +56,13 @@ async def _from_cluster(access: Access, *, everywhere: bool) -> Sources:
     """A permit in any namespace can grant access to the selected one."""
     async with access.connect(needs_controller=False) as connection:
         try:
-            return Sources(await client.list_permits(connection, everywhere=True), connection.namespace)
+            permits, gaps = await client.list_permits(connection, everywhere=True), []
         except Forbidden:
             if everywhere:
                 raise
-        return Sources(await client.list_permits(connection, everywhere=False), connection.namespace, (OTHER_NAMESPACES,))
+            permits, gaps = await client.list_permits(connection, everywhere=False), [OTHER_NAMESPACES]
+        recorded, gap = await records.recorded_permits(connection)
+        return Sources(records.with_records(permits, recorded), connection.namespace, tuple(filter(None, [*gaps, gap])))
 
 
 def _exported(path: str, objects: Sequence[Manifest]) -> list[Manifest]:

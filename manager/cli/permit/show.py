@@ -127,11 +127,11 @@ def show(access: Access, name: str, keys_namespace: str, verbose: bool = False) 
     Example:
       copyhold permit show pod-reader-x7k2p -n shop
     """
-    from manager.client.permits import client
+    from manager.client.permits import records
 
     async def work() -> int:
         async with access.connect() as connection:
-            await present(connection, await client.fetch(connection, name), keys_namespace, verbose=verbose)
+            await present(connection, await records.fetch(connection, name), keys_namespace, verbose=verbose)
             return DONE
 
     return in_loop(work())

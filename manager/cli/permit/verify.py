@@ -4,7 +4,7 @@ from contextlib import ExitStack
 
 import click
 
-from manager.cli.common import FILE, in_loop, put, say
+from manager.cli.common import FILE, in_loop, put, say, say_warning
 from manager.cli.permit.options import (
     DONE,
     FAILED,
@@ -48,8 +48,8 @@ def verify(access: Access, permit: str, keys: tuple[str, ...], known: str, keys_
       copyhold permit verify archive.jsonl --keys replaced-keys.yaml --keys keys.yaml
     """
     from manager.cli.permit.trail import LineVerdicts, verdict
-    from manager.client.permits import client
     from manager.client.permits import export as exports
+    from manager.client.permits import records
     from manager.client.permits.trail import cluster_keys
     from manager.permits.signing.verify import lacks_only_keys
 
@@ -64,7 +64,7 @@ def verify(access: Access, permit: str, keys: tuple[str, ...], known: str, keys_
         if not keys or archive is None:
             async with access.connect(needs_controller=False) as connection:
                 if archive is None:
-                    found = await client.fetch(connection, permit)
+                    found = await records.fetch(connection, permit)
                 if not keys:
                     public |= await cluster_keys(connection.cluster, keys_namespace)
         if lines:
@@ -107,7 +107,7 @@ def export(access: Access, name: str | None, keys_namespace: str, everywhere: bo
       copyhold permit export -A --since 30d >> archive.jsonl
     """
     from apis.copyhold.duration import extended_seconds
-    from manager.client.permits import client
+    from manager.client.permits import records
     from manager.client.permits.export import read_public_keys
     from manager.permits.export import bundle
     from manager.permits.status import is_recent
@@ -118,9 +118,11 @@ def export(access: Access, name: str | None, keys_namespace: str, everywhere: bo
     async def work() -> int:
         async with access.connect(needs_controller=False) as connection:
             if name is not None:
-                permits = [await client.fetch(connection, name)]
+                permits = [await records.fetch(connection, name)]
             else:
-                permits = await client.list_permits(connection, everywhere=everywhere)
+                permits, gap = await records.all_permits(connection, everywhere=everywhere)
+                if gap:
+                    say_warning(gap)
             if since:
                 permits = [each for each in permits if is_recent(each, extended_seconds(since), connection.now())]
             if not permits:

@@ -18,6 +18,7 @@ from apis.meta import Manifest
 from apis.problems import Gone, Invalid
 from apis.reasons import Reason
 from apis.values import value_class
+from manager.client.permits.records import unwrapped
 from manager.dryrun.files import name_of, parse, read_lines
 from manager.kube.interfaces import ClusterReader
 from manager.kube.resources import CONFIG_MAPS
@@ -172,7 +173,7 @@ def _flatten(value: Any) -> Iterator[Manifest]:
     elif str(value.get("kind", "")).endswith("List") and isinstance(value.get("items"), list):
         yield from _flatten(value["items"])
     else:
-        yield value
+        yield unwrapped(value)
 
 
 def _is_notification(value: Manifest) -> bool:

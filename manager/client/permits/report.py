@@ -5,6 +5,7 @@ from enum import StrEnum
 
 from apis.meta import Manifest
 from apis.values import value_class
+from manager.client.permits.records import unwrapped
 from manager.client.permits.trail import check_entries
 from manager.permits.signing.verify import lacks_only_keys
 from manager.permits.status import place_of
@@ -48,8 +49,9 @@ class Checker:
 
     keys: frozenset[tuple[str, bytes]] = frozenset()
 
-    def __call__(self, permit: Manifest) -> Checked:
-        """A permit from a file may have any content."""
+    def __call__(self, stored: Manifest) -> Checked:
+        """Check a permit, or the permit in a record. A permit from a file may have any content."""
+        permit = unwrapped(stored)
         try:
             row = row_of(permit)
             errors = check_entries(permit, dict(self.keys))[0] if self.keys else []

@@ -10,11 +10,13 @@ from apis.meta import Manifest
 from apis.problems import Invalid, Problem
 from apis.reasons import Reason
 from manager.client.permits import client
+from manager.client.permits.records import unwrapped, with_records
 from manager.client.permits.report import OTHER_NAMESPACES, Checker, build_report
 from manager.client.permits.report_formats import as_csv
 from manager.client.permits.trail import cluster_keys
 from manager.client.web.interning import derived
 from manager.client.web.page import Page
+from manager.client.web.records import find_records
 from manager.client.web.viewer import Viewer
 from manager.permits.signing.verify import key_ids
 from policy.permits.audit.report import Filters, parse_period
@@ -29,9 +31,11 @@ async def show(page: Page) -> web.Response:
     except Invalid as problem:
         return page.render("report", problem, namespaces=namespaces, zone=_zone(page))
     permits, unread = await _permits(page)
-    check, unverified = await _checker(viewer, permits)
-    checked = [(each, await derived(each, check)) for each in permits]
-    report = await asyncio.to_thread(build_report, checked, filters, [unread], unverified)
+    records, unrecorded = await find_records(viewer)
+    stored = with_records(permits, records)
+    check, unverified = await _checker(viewer, list(map(unwrapped, stored)))
+    checked = [(unwrapped(each), await derived(each, check)) for each in stored]
+    report = await asyncio.to_thread(build_report, checked, filters, (unread, unrecorded), unverified)
     if page.query("format") == "csv":
         name = "-".join(filter(None, ("partial" if report.gaps else "", "access-report", page.namespace)))
         headers = {"Content-Disposition": f'attachment; filename="{name}.csv"'}

@@ -13,12 +13,14 @@ from apis.reasons import Reason
 from manager.client.permits import client
 from manager.client.permits.identity import comparable
 from manager.client.permits.overlap import warnings_about
+from manager.client.permits.records import newest, unwrapped
 from manager.client.permits.trail import check_entries, cluster_keys
 from manager.client.permits.transition import request_transition
 from manager.client.web.fields import duration_of
 from manager.client.web.interning import derived
 from manager.client.web.page import Page
 from manager.client.web.preview import preview, without_secret_values
+from manager.client.web.records import find_records
 from manager.client.web.request_form import create
 from manager.client.web.viewer import Viewer
 from manager.permits.status import (
@@ -99,9 +101,9 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
     """Show the permit's grants and the actions that the user can take. `problem` is the error of the last action."""
     viewer = page.viewer
     neighbours = await viewer.find(await client.resource(viewer.session("")), page.namespace)  # its watch also sees the deletion
-    permit, deleted = await _fetch(page)
+    permit, deleted, recorded = await _shown(page)
     status, refusals = status_of(permit), {} if deleted else await _refusals(page, permit)
-    follow_ups = [each for each in neighbours.items if each["spec"].get("extends") == permit["metadata"]["name"]]
+    follow_ups = [each for each in neighbours.items if not recorded and each["spec"].get("extends") == permit["metadata"]["name"]]
     others = [each for each in neighbours.items if each not in follow_ups]
     requester = subject({"kind": "User", "name": text_at(permit, "spec", "requester", "name")}, "")
     return page.render(
@@ -112,6 +114,7 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         mine=is_requester(permit, await own_actor(viewer)),
         undecided=phase_of(permit) in UNDECIDED,
         deleted=deleted,
+        recorded=recorded,
         allowed=[action for action, why in refusals.items() if why is None],
         refused=refusals,
         too_long=is_too_long(refusals.get("approve")),
@@ -148,6 +151,26 @@ def never_starts(permit: Manifest, permits: list[Manifest], now: datetime) -> bo
         return False
     place = f"{permit['metadata']['namespace']}/{request['extends']}"
     return ended_early(request, next((each for each in permits if place_of(each) == place), None), now)
+
+
+async def _shown(page: Page) -> tuple[Manifest, bool, bool]:
+    """The result of `_fetch`, and whether the permit comes from a record instead. No action applies to a record."""
+    try:
+        permit, deleted = await _fetch(page)
+    except Gone:
+        if recorded := await _recorded(page, page.query("uid")):
+            return recorded, True, True
+        raise
+    is_wanted = not deleted and page.query("uid") in ("", permit["metadata"]["uid"])
+    recorded = None if is_wanted else await _recorded(page, page.query("uid") or permit["metadata"]["uid"])
+    return (recorded, True, True) if recorded else (permit, deleted, False)
+
+
+async def _recorded(page: Page, uid: str) -> Manifest | None:
+    """The recorded permit of this address. Cached results need a resourceVersion, which only the record has."""
+    records = [each for each in (await find_records(page.viewer))[0] if uid in ("", each["metadata"]["name"])]
+    found = newest(map(unwrapped, records), f"{page.namespace}/{page.request.match_info['name']}")
+    return found and found | {"metadata": found["metadata"] | {"resourceVersion": "recorded"}}
 
 
 async def _fetch(page: Page) -> tuple[Manifest, bool]:

@@ -7,15 +7,20 @@ import pytest
 
 from apis.meta import Manifest
 from manager.client.web.viewer import Found
+from tests.manager.cli.permit.fake_cluster import FakeCluster, record
 from tests.manager.permits.lifecycle import BOB, Life
-from tests.manager.web.test_pages import serve_objects, versioned
+from tests.manager.web.test_pages import versioned
 from tests.support.console import MARKUP
 
 
-def serve(served, permit: Manifest, gap: str = "") -> None:
-    """Let the console read this permit."""
-    serve_objects(served, {"inc-1042": versioned(permit)})
-    served.viewer.find = AsyncMock(return_value=Found([versioned(permit)], gap, ("solar",) if gap else ()))
+def serve(served, permit: Manifest | None, gap: str = "", records: Found | None = None) -> None:
+    """Let the console read this permit and these records."""
+    permits = Found([versioned(permit)] if permit else [], gap, ("solar",) if gap else ())
+    served.viewer.cluster.resource = FakeCluster().resource
+    served.viewer.cluster.get = FakeCluster(permits.items).get
+    served.viewer.find = AsyncMock(
+        side_effect=lambda kind, _namespace="": (records or Found()) if kind.kind == "PermitRecord" else permits
+    )
     served.viewer.all_namespaces = AsyncMock(return_value=[])
 
 
@@ -60,3 +65,20 @@ async def test_each_page_says_who_ended_a_permit_why_and_what_remains(served, pa
     serve(served, life.permit)
     text = (await served.client.get(path)).text
     assert ("Revoked by bob</bdi>: <bdi>left" in text, "at its end: Role" in text, "<img src=x" in text) == (True, True, False)
+
+
+@pytest.mark.parametrize("has_namesake", [False, True])
+async def test_the_report_links_to_the_record_of_a_deleted_namespace(served, *, has_namesake: bool) -> None:
+    old, new = Life().active().ask("Expired", BOB).permit, Life().requested().permit
+    new["metadata"]["uid"] = "new"
+    serve(served, new if has_namesake else None, records=Found([record(old)]))
+    link = f"/permits/solar/inc-1042?uid={old['metadata']['uid']}"
+    assert link in (await served.client.get("/report")).text
+    text = (await served.client.get(link)).text
+    assert ("deleted with its namespace" in text, "Revoked by bob" in text, 'name="action"' in text) == (True, True, False)
+
+
+async def test_a_report_without_the_records_is_partial(served) -> None:
+    serve(served, None, records=Found(gap="denied"))
+    text = (await served.client.get("/report")).text
+    assert ("report is partial" in text, "may not list PermitRecords" in text) == (True, True)

@@ -50,7 +50,7 @@ def test_an_auditor_needs_two_commands(permits: Permits, audited: RealServer, ku
     api = stage.api.with_token(tokens[holder])
     eventually(lambda: api.create(role_binding("kept", home, "admin", holder)).expect(201))
     stage.ready(stage.global_resource("team", group(role_binding("team", home, "view", "dave")), scope="None"))
-    assert OPEN_SESSIONS in run(f"permit expire {permit['metadata']['name']}", reviewer).stderr
+    assert OPEN_SESSIONS in run(f"permit expire {permit['metadata']['name']}", holder).stderr
     active = stage.becomes(permit, lambda live: said(live)[0] == "Expired")["status"]["active"]
     assert {each["name"] for each in active["remains"]["objects"]} & {"kept", "team"} == {"kept"}
     assert active["ended"] < active["until"]
@@ -59,7 +59,10 @@ def test_an_auditor_needs_two_commands(permits: Permits, audited: RealServer, ku
     (row,) = json.loads(run(f"permit report -n {home} --since 30d -o json").stdout)["permits"]
     assert (row["subjects"], row["roles"], row["approvers"]) == ([f"User/{holder}"], ["ClusterRole admin"], [reviewer])
     assert (row["end"], row["trail"], row["findings"]) == (active["ended"], "verified", ["AccessMayRemain"])
-    eventually(lambda: " kept " in run(f"permit activity {row['name']} --audit-log {tmp_path / 'audit.log'}").stdout)
+    assert (row["endedBy"], f"RoleBinding {home}/kept (created)" in row["remains"]) == (holder, True)
+    activity = f"permit activity {row['name']} --audit-log {tmp_path / 'audit.log'}"
+    eventually(lambda: " kept " in run(activity).stdout)
+    assert [line for line in run(activity).stdout.splitlines() if "Refused" in line and "resourcepermits" in line] == []
 
     assert "were written during the permit" in run("status", code=4).stdout
     assert "other namespaces is missing" in run("permit report", reviewer).stderr
@@ -72,3 +75,11 @@ def test_an_auditor_needs_two_commands(permits: Permits, audited: RealServer, ku
         assert client.get("report?format=csv").content.decode("utf-8-sig") == run("permit report -o csv").stdout
         assert "access may remain" in client.get("permits?list=all").text
         assert all(text in client.get(path_of(permit)).text for text in (OPEN_SESSIONS, 'id="AccessMayRemain"'))
+
+    leaving = f"permit expire --user {holder}"
+    assert "could not be checked" in run(leaving, reviewer, code=1).stderr
+    in_force(stage.api, stage.create(role_binding("owner", home, "admin", reviewer)))
+    assert f"RoleBinding {home}/kept still names {holder}" in run(leaving, reviewer, code=1).stderr
+    for binding in (role_binding("kept", home, "admin", holder), requesting):  # the search includes the seconds before the start
+        stage.api.delete(binding).expect(200)
+    assert f"{holder} has no permit" in run(leaving, reviewer).stdout

@@ -12,6 +12,7 @@ import orjson
 from click.testing import CliRunner, Result
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
+from apis.copyhold.permitrecord import NAMESPACE_LABEL
 from apis.copyhold.permitstatus import Phase
 from apis.copyhold.resourcepermit import LIST_TEMPLATES, TRANSITION
 from apis.meta import Manifest
@@ -142,6 +143,13 @@ def keys(namespace: str = "copyhold-system") -> Manifest:
     }
 
 
+def record(one: Manifest) -> Manifest:
+    """The record of a permit whose namespace is deleted."""
+    uid, labels = one["metadata"]["uid"], {NAMESPACE_LABEL: one["metadata"]["namespace"]}
+    metadata = {"name": uid, "uid": f"record-{uid}", "resourceVersion": "1", "labels": labels}
+    return {"apiVersion": one["apiVersion"], "kind": "PermitRecord", "metadata": metadata, "permit": one}
+
+
 def template(schema: Manifest | None = None, *, name: str = "pod-reader", namespace: str = PLACE) -> Manifest:
     """A permit template, which is global if `namespace` is empty."""
     kind = "ResourcePermitTemplate" if namespace else "GlobalResourcePermitTemplate"
@@ -202,14 +210,15 @@ class FakeCluster:
             raise self.refused[resource.kind]
         return copy.deepcopy(self._find(resource, namespace, name))
 
-    async def list(self, resource: Resource, namespace: str = "", *, fields: str = "", **_: Any) -> Listing:
+    async def list(self, resource: Resource, namespace: str = "", *, fields: str = "", labels: str = "", **_: Any) -> Listing:
         """The objects of a kind, by namespace and name."""
         if resource.kind in self.refused:
             raise self.refused[resource.kind]
         places = [one for one in self.objects if one["kind"] == resource.kind]
         named = [one for one in places if namespace in ("", one["metadata"].get("namespace"))]
         found = [one for one in named if fields in ("", f"metadata.name={one['metadata']['name']}")]
-        return Listing(copy.deepcopy(found), "1")
+        label, value = labels.split("=") if labels else ("", "")
+        return Listing(copy.deepcopy([one for one in found if one["metadata"].get("labels", {}).get(label, "") == value]), "1")
 
     async def watch(self, resource: Resource, namespace: str = "", *, since: str, **_: Any) -> AsyncIterator[Event]:
         """The later states of the permit, and optionally its deletion."""
