@@ -1,6 +1,8 @@
-"""The periodic tasks: garbage collection for deleted parents, and renewal of the signing keys."""
+"""The periodic tasks: garbage collection for deleted parents and for PermitRecords, and renewal of the signing keys."""
 
 import asyncio
+from collections.abc import Callable
+from datetime import datetime
 
 import structlog
 
@@ -10,6 +12,7 @@ from manager.controller.cache import Cache
 from manager.controller.gc import sweep
 from manager.election.elector import Elector
 from manager.kube.interfaces import Cluster
+from manager.permits.controller import records
 from manager.permits.controller.context import Permits
 from manager.permits.signing.keys import Keyring
 from manager.permits.snapshot import secrets
@@ -22,6 +25,9 @@ SWEEP = "sweep"
 
 SWEEP_PERIOD = 600.0
 """Seconds between two sweeps. A sweep that finds nothing only reads."""
+
+RECORDS_PERIOD = 600.0
+"""Seconds between two checks of the retention of PermitRecords."""
 
 KEYS_PERIOD = 3600.0
 """Seconds between two checks of the keys that sign permits."""
@@ -55,6 +61,19 @@ async def sweeping(
             continue
         if cleared:
             log.info("unlocked the targets of deleted parents", objects=cleared)
+
+
+async def expiring_records(cluster: Cluster, elector: Elector, now: Callable[[], datetime]) -> None:
+    """Delete PermitRecords after their retention, until cancelled. Only one replica does this."""
+    while True:
+        await asyncio.sleep(RECORDS_PERIOD)
+        if not elector.holds(SWEEP):
+            continue
+        try:
+            with elector.writing(SWEEP):
+                await records.sweep(cluster, now())
+        except Problem as problem:
+            log.warning("expired PermitRecords not deleted", reason=str(problem.reason), message=str(problem))
 
 
 async def keeping_keys(keyring: Keyring) -> None:

@@ -9,7 +9,7 @@ from typing import Any
 from apis.copyhold.resourcepermit import KIND as PERMIT
 from apis.kind import Kind, parents
 from manager.app.optional_groups import optional_groups
-from manager.app.periodic import keeping_keys, sweeping
+from manager.app.periodic import expiring_records, keeping_keys, sweeping
 from manager.controller.cache import Cache
 from manager.controller.controller import Controller, Extensions
 from manager.controller.generated_roles import GeneratedRoleLoop
@@ -80,7 +80,7 @@ class WiredController(Controller):
             reconcilers[PERMIT] = PermitReconciler(replace(permits, keep_for=settings.permit_keep_for), now)
             self._roles.role_changed = templates.role_changed
             status_loops.append(templates)
-            tasks.append(partial(keeping_keys, permits.keyring))
+            tasks += [partial(keeping_keys, permits.keyring), partial(expiring_records, cluster, elector, now)]
             if (notifier := permits.notifier) is not None and (settings.kinds is None or PERMIT in settings.kinds):
                 tasks.append(lambda: notifier.run(elector.holds, self.queue.add, cache))
             listeners |= {"permit_template_changed": templates.changed, "namespaces_changed": templates.moved}

@@ -241,21 +241,26 @@ class _Uninstall:
         return True
 
     async def export_retained_permits(self) -> None:
-        """Save the permits that outlast their deletion, and then let them be deleted."""
+        """Save the permits that outlast their deletion or their namespace, and then delete them."""
         from manager.client.install import retained
         from manager.client.install.uninstall import drop_parent, every, is_retained
+        from manager.permits.controller.records import delete_record, list_records
         from policy.plan.messages.failures import counted
 
-        if not (permits := await every(self.cluster, is_retained)):
+        permits = await every(self.cluster, is_retained)
+        records = [] if self.families else await list_records(self.cluster)
+        if not (kept := [*(permit.object for permit in permits), *(record["permit"] for record in records)]):
             return
-        lines = await retained.export_lines(self.cluster, self.namespace, permits)
+        lines = await retained.export_lines(self.cluster, self.namespace, kept)
         if self.is_hook:
             place = await retained.save_config_maps(self.cluster, self.namespace, lines, self.now())
         else:
             place = retained.save_file(lines, self.now())
-        click.echo(f"exported: {counted(len(permits), 'retained permit')} and the public keys, to {place}")
+        click.echo(f"exported: {counted(len(kept), 'retained permit')} and the public keys, to {place}")
         for permit in permits:
             await drop_parent(self.cluster, permit)
+        for record in records:
+            await delete_record(self.cluster, record)
 
     async def keep_parents(self) -> int:
         from manager.client.install.detach import detach
@@ -315,6 +320,7 @@ class _Uninstall:
             return 0
         click.echo(f"removed: {count} parents, their labels and records, and the admission policies")
         if crds:
+            await self.export_retained_permits()
             click.echo(f"deleted {len(await steps.delete_crds(cluster))} CustomResourceDefinitions")
         elif prune and self.deployment is None:
             say_warning("a running controller creates the admission policies again; they are deleted with the CRDs")

@@ -1,5 +1,6 @@
 """One replica as a process: probes, metrics, logs, idle load, restarts, startup errors and API server outages."""
 
+import asyncio
 import base64
 import json
 import signal
@@ -11,7 +12,9 @@ import httpx
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
+from manager.permits.controller.records import list_records
 from manager.telemetry.metrics import CONTENT_TYPE
+from tests.manager.permits.snapshot.setup import bench
 from tests.support.api import Manifest, eventually, ref
 from tests.support.exchange import Broken
 from tests.support.process import Place, Replica, failed_start, install, lasts
@@ -187,6 +190,23 @@ def test_replica_without_crds_explains_how_to_install_them_and_exits(place: Plac
     assert (said["level"], said["reason"]) == ("error", "KindUnknown")
     assert "TargetRecord in copyhold.dev/v1alpha1" in said["message"]
     assert "copyhold crds | kubectl apply --server-side -f -" in said["message"]
+
+
+@pytest.mark.soak
+def test_replica_works_without_the_crd_of_permit_records(place: Place) -> None:
+    definition = ref("apiextensions.k8s.io/v1", "CustomResourceDefinition", f"permitrecords.{GROUP}")
+
+    async def listed() -> list[Manifest]:
+        async with bench(place.server.access) as at:
+            return await list_records(at.cluster)
+
+    place.api.delete(definition).expect(200)
+    try:
+        eventually(lambda: place.api.request("GET", f"/apis/{GROUP}/v1alpha1/permitrecords").status == 404)
+        place.settled(place.replica())
+        assert asyncio.run(listed()) == []
+    finally:
+        install(place.api)
 
 
 @pytest.mark.soak

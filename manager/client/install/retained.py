@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from datetime import datetime
 from pathlib import Path
 
-from apis.kind import Parent
+from apis.meta import Manifest
 from apis.problems import Blocked
 from apis.reasons import Reason
 from manager.kube.client import ApiCluster
@@ -20,10 +20,10 @@ CONFIG_MAP_SIZE = 1_000_000
 """Bytes. The API server accepts 1 MiB."""
 
 
-async def export_lines(cluster: ApiCluster, namespace: str, permits: Sequence[Parent]) -> list[bytes]:
+async def export_lines(cluster: ApiCluster, namespace: str, permits: Sequence[Manifest]) -> list[bytes]:
     """The lines that `copyhold permit export` prints. If the public keys are deleted, the lines have none."""
     keys = await cluster.get(CONFIG_MAPS, namespace, KEYS) or {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {}}
-    return [encode_json(bundle(permit.object, keys)) + b"\n" for permit in permits]
+    return [encode_json(bundle(permit, keys)) + b"\n" for permit in permits]
 
 
 def save_file(lines: Iterable[bytes], now: datetime) -> str:

@@ -5,6 +5,7 @@ from dataclasses import field
 
 from apis.meta import Manifest
 from apis.values import value_class
+from manager.permits.controller.records import RecordStore
 from manager.permits.notifications.notifier import Notifier
 from manager.permits.signing.keys import Keyring
 from manager.permits.validation.template import TemplateOf
@@ -34,6 +35,7 @@ class Permits:
     heads: dict[str, str] = field(default_factory=dict)
     notifier: Notifier | None = None
     keep_for: str = ""  # for a template without `keepFor`
+    records: RecordStore = field(default_factory=RecordStore)
 
     def forget(self, uid: str) -> None:
         """Drop the state of a permit that was deleted or has moved to another replica."""

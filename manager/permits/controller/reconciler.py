@@ -14,9 +14,10 @@ from datetime import datetime
 from apis.copyhold.permitstatus import Phase
 from apis.kind import Parent
 from apis.meta import FINALIZER, Manifest
-from apis.problems import Stale, Unavailable
+from apis.problems import Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.values import value_class
+from manager.common.logs import logger
 from manager.kube.interfaces import Resource
 from manager.permits.controller.activate import StepOutcome, activate, examine, keep, offered_spec
 from manager.permits.controller.bound_roles import CHECK_RETRY_DELAY, check_roles
@@ -34,6 +35,7 @@ from manager.reconcile.context import ReconcileContext, Result
 from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.storage.inventory import without_inventory
 from manager.transport.client import URGENT
+from policy.fairness import tenant_of
 from policy.kube.timestamps import format_time, parse_time
 from policy.permits.approval.template_edits import is_edited
 from policy.permits.audit.trail import append, end_entry, head
@@ -45,8 +47,9 @@ from policy.permits.phases.transition import StatusChange, Transition
 from policy.permits.phases.waiting import while_waiting
 from policy.permits.reasons import TransitionReason
 from policy.permits.revocation.outcome import is_open, last_entry, overdue_entry, with_findings
+from policy.permits.revocation.records import record_of, with_failure
 from policy.permits.revocation.remains import needs_search
-from policy.tenancy import terminating
+from policy.tenancy import Tenancy, terminating
 from policy.upgrade.permits import is_kept_denial
 
 MAX_STEPS = 12
@@ -54,6 +57,9 @@ MAX_STEPS = 12
 
 PREPARE_RETRY_DELAY = 30.0
 """Seconds until a permit that cannot be prepared is reconciled again, unless an event triggers that earlier."""
+
+RECORD_RETRY_DELAY = 10.0
+"""Seconds until a PermitRecord that could not be saved is tried again."""
 
 HANDOVER_DELAY = 0.1
 """Seconds until a revoked permit is queued again, for a worker that is not reserved for revocations."""
@@ -364,9 +370,30 @@ class _Reconcile:
                 await self._resource(), parent.namespace, parent.name, uid=parent.uid, resource_version=version, proof=parent.uid
             )
             return False
+        if self._namespace_is_terminating() and await self._awaits_record(now):
+            return False
         await secrets.drop(self.ctx.cluster, permits.namespace, self.permit)
         self.result.merge(await finish(self.ctx, self.state))
         permits.forget(parent.uid)
+        return False
+
+    async def _awaits_record(self, now: datetime) -> bool:
+        """Copy a retained permit out of its deleted namespace. Returns True if that has failed, and is tried again."""
+        parent = self.state.parent
+        record = record_of(parent, tenant_of(parent, self._tenancy()), self.permits.keep_for, now)
+        try:
+            if record is not None:
+                await self.permits.records.save(self.ctx.cluster, record, now)
+        except Problem as problem:
+            status, deadline = with_failure(self.status, problem, now)
+            if now < deadline:
+                await self._write(status)
+                self.result.requeue_after(WHOLE, RECORD_RETRY_DELAY)
+                self._requeue_at(deadline)
+                return True
+            logger().error(
+                "permit deleted without a record", permit=str(parent), reason=str(problem.reason), message=str(problem)
+            )
         return False
 
     def _awaits_outbox(self, now: datetime) -> bool:
@@ -441,7 +468,10 @@ class _Reconcile:
             self.result.requeue_after(WHOLE, max((at - self.ctx.clock.now()).total_seconds(), 0.0))
 
     def _namespace_is_terminating(self) -> bool:
-        return terminating(self.ctx.scheduler.plan_context(self.state.parent).tenancy.namespaces.get(self.state.parent.namespace))
+        return terminating(self._tenancy().namespaces.get(self.state.parent.namespace))
+
+    def _tenancy(self) -> Tenancy:
+        return self.ctx.scheduler.plan_context(self.state.parent).tenancy
 
     async def _resource(self) -> Resource:
         kind = self.state.parent.kind

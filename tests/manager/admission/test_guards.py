@@ -332,6 +332,15 @@ def test_writing_a_target_record_needs_update_on_records(alice: Person) -> None:
 
 
 @pytest.mark.e2e
+def test_a_permit_record_cannot_be_forged_changed_or_deleted(alice: Person) -> None:
+    record = ref(OURS, "PermitRecord", fresh("record")) | {"permit": {"kind": "ResourcePermit"}}
+    refused(alice.api.create(record), "copyhold-records")
+    alice.make(record)
+    refused(alice.api.merge_patch(record, {"metadata": {"annotations": {"a": "b"}}}), "copyhold-records")
+    refused(alice.api.delete(record), "copyhold-records")
+
+
+@pytest.mark.e2e
 def test_permission_on_records_in_one_namespace_is_not_enough(alice: Person) -> None:
     """Otherwise a namespace administrator could grant it."""
     home = alice.namespace()["metadata"]["name"]

@@ -32,13 +32,17 @@ def test_remove_exports_the_retained_permits_and_deletes_everything(active, save
     place.namespace(tenant)
     parent = place.parent(tenant, group(config_map("settings")))
     place.ready(parent)
+    copy = place.api.get(permit).expect(200).body
+    record = (
+        place.api.create(ref(copy["apiVersion"], "PermitRecord", "of-a-deleted-namespace") | {"permit": copy}).expect(201).body
+    )
     monkeypatch.chdir(tmp_path)
     hook = ["--hook-job=copyhold-uninstall"] if saved_in == "ConfigMaps" else []
 
     result = CliRunner().invoke(main, ["uninstall", "--remove", "--yes", *hook, f"--kubeconfig={administrator(place)}"])
-    assert (result.exit_code, "exported: 1 retained permit" in result.output) == (0, True), result.output
+    assert (result.exit_code, "exported: 2 retained permits" in result.output) == (0, True), result.output
     assert not place.targets(parent)
-    for each in (parent, permit, binding):
+    for each in (parent, permit, binding, record):
         eventually(lambda each=each: place.api.get(each).expect(404))
     if hook:
         saved = place.api.list("v1", "ConfigMap", NAMESPACE, labelSelector=SELECTOR).expect(200).body["items"]

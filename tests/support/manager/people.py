@@ -19,7 +19,7 @@ def rule(group: str, resources: Sequence[str], verbs: Sequence[str], names: Sequ
 
 BASIC = (
     rule("", ["namespaces", "namespaces/status", "namespaces/finalize"], ANY),
-    rule(GROUP, ["tenants", "tenantresources", "globaltenantresources", "targetrecords"], ANY),
+    rule(GROUP, ["tenants", "tenantresources", "globaltenantresources", "targetrecords", "permitrecords"], ANY),
     rule(GROUP, ["tenants/status", "tenantresources/status", "globaltenantresources/status"], ANY),
 )
 """The test user's permissions: all on namespaces and Copyhold's kinds, but none that the policies check."""

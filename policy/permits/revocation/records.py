@@ -1,0 +1,99 @@
+"""Decides which permits of a deleted namespace become PermitRecords, how long these stay, and how much of etcd they may take.
+
+The metadata of a record has all that the controller reads later, so it never lists the permits themselves.
+"""
+
+from collections.abc import Collection
+from datetime import datetime, timedelta
+from typing import NamedTuple
+
+from apis.copyhold.duration import extended_seconds
+from apis.copyhold.permitrecord import KIND, NAMESPACE_LABEL
+from apis.kind import Parent
+from apis.meta import GROUP, Manifest
+from apis.problems import Problem
+from policy.kube.canonical import canonical
+from policy.kube.conditions import condition
+from policy.kube.timestamps import format_time, later, parse_time
+from policy.permits.audit.period import period_of
+from policy.permits.phases.schedule import kept_until
+
+KEEP_UNTIL = f"{GROUP}/keep-until"
+POOL = f"{GROUP}/record-pool"
+TENANT = f"{GROUP}/record-tenant"
+SIZE = f"{GROUP}/record-size"
+
+_MIB = 1024 * 1024
+TENANT_LIMIT = 32 * _MIB
+POOL_LIMIT = 256 * _MIB
+"""The bytes in one pool, of one tenant and of all tenants. No ResourceQuota counts a cluster-scoped object."""
+
+PATIENCE = timedelta(minutes=10)
+"""How long a record that cannot be saved delays the deletion of its namespace."""
+
+SAVED = "RecordSaved"
+"""The condition that a permit has, with the status False, while its record cannot be saved."""
+
+_METADATA = ("name", "namespace", "uid", "generation", "creationTimestamp", "deletionTimestamp")
+
+
+class Usage(NamedTuple):
+    """The size of one record, and the limits that it counts against."""
+
+    pool: str
+    tenant: str
+    size: int
+
+
+def record_of(permit: Parent, tenant: str, default_keep_for: str, now: datetime) -> Manifest | None:
+    """The record of an ended permit, or None if its retention is over. A tenant chooses the `keepFor` of a local template."""
+    until = kept_until(permit.status, deleting=True)
+    if until is not None and permit.is_local:
+        until = min(until, later(now, extended_seconds(default_keep_for or "0s")))
+    if until is None or until <= now:
+        return None
+    conditions = [each for each in permit.status.get("conditions") or () if each["type"] != SAVED]
+    copy = permit.object | {
+        "metadata": {field: value for field, value in permit.object["metadata"].items() if field in _METADATA},
+        "status": permit.status | {"keepUntil": format_time(until), "conditions": conditions},
+    }
+    # A tenant can make any number of requests and local permits. They must not displace the access that the platform granted.
+    pool = "granted" if not permit.is_local and period_of(permit.status).start else "other"
+    annotations = {KEEP_UNTIL: format_time(until), POOL: pool, TENANT: tenant, SIZE: str(len(canonical(copy)))}
+    metadata = {"name": permit.uid, "labels": {NAMESPACE_LABEL: permit.namespace}, "annotations": annotations}
+    return {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": metadata, "permit": copy}
+
+
+def usage_of(record: Manifest) -> Usage:
+    """What a record counts for. One that an administrator has written without the annotations counts for nothing."""
+    annotations = record["metadata"].get("annotations") or {}
+    size = annotations.get(SIZE, "")
+    return Usage(annotations.get(POOL, ""), annotations.get(TENANT, ""), int(size) if size.isdecimal() else 0)
+
+
+def exceeded_limit(new: Usage, stored: Collection[Usage]) -> str:
+    """Why a record does not fit. Empty if it does."""
+    pool = [new, *(each for each in stored if each.pool == new.pool)]
+    if sum(each.size for each in pool if each.tenant == new.tenant) > TENANT_LIMIT:
+        return f"the PermitRecords of this tenant have reached their limit of {TENANT_LIMIT // _MIB} MiB"
+    if sum(each.size for each in pool) > POOL_LIMIT:
+        return f"the PermitRecords of the cluster have reached their limit of {POOL_LIMIT // _MIB} MiB"
+    return ""
+
+
+def is_due(record: Manifest, now: datetime) -> bool:
+    """Whether the retention of a record is over. Without a valid time, the record stays."""
+    try:
+        return now >= parse_time((record["metadata"].get("annotations") or {}).get(KEEP_UNTIL, ""))
+    except ValueError:
+        return False
+
+
+def with_failure(status: Manifest, problem: Problem, now: datetime) -> tuple[Manifest, datetime]:
+    """The status of a permit whose record was not saved, and the time at which the permit is deleted without one."""
+    conditions = {each["type"]: each for each in status.get("conditions") or ()}
+    before = conditions.get(SAVED)
+    deadline = (parse_time(before["lastTransitionTime"]) if before else now) + PATIENCE
+    message = f"the PermitRecord cannot be saved, so the audit trail is deleted at {format_time(deadline)}: {problem}"
+    failed = condition(before, SAVED, "False", problem.reason, message, generation=1, now=format_time(now))
+    return status | {"conditions": list((conditions | {SAVED: failed}).values())}, deadline

@@ -1,0 +1,69 @@
+"""Which permits of a deleted namespace become PermitRecords, for how long, and within which limits."""
+
+import pytest
+
+from apis.copyhold.resourcepermit import KIND, TemplateKind
+from apis.kind import Parent
+from apis.meta import Manifest
+from apis.problems import Unavailable
+from policy.kube.timestamps import format_time
+from policy.permits.phases.manager_steps import expire
+from policy.permits.revocation.records import (
+    POOL_LIMIT,
+    TENANT_LIMIT,
+    Usage,
+    exceeded_limit,
+    is_due,
+    record_of,
+    usage_of,
+    with_failure,
+)
+from tests.policy.permits.build import active, at, ended, permit, requested
+
+
+def retained(kind: TemplateKind, status: Manifest, hours: int = 100) -> Parent:
+    made = permit(ended(expire(status, "ExpiredByUser", at())) | {"keepUntil": format_time(at(hours=hours))})
+    return Parent(KIND, made | {"spec": made["spec"] | {"template": {"kind": kind, "name": "admin"}}})
+
+
+@pytest.mark.parametrize(("kind", "default", "hours"), [("GLOBAL", "1h", 100), ("LOCAL", "10h", 10), ("LOCAL", "90d", 100)])
+def test_only_a_global_template_keeps_a_record_beyond_the_default(kind: str, default: str, hours: int) -> None:
+    record = record_of(retained(TemplateKind[kind], active()), "solar", default, at())
+    assert record is not None
+    assert record["permit"]["status"]["keepUntil"] == format_time(at(hours=hours))
+    assert (is_due(record, at(-1, hours=hours)), is_due(record, at(hours=hours))) == (False, True)
+
+
+@pytest.mark.parametrize(("kind", "default", "hours"), [("GLOBAL", "90d", 0), ("LOCAL", "0s", 100), ("LOCAL", "", 100)])
+def test_a_permit_without_retention_gets_no_record(kind: str, default: str, hours: int) -> None:
+    assert record_of(retained(TemplateKind[kind], active(), hours), "solar", default, at()) is None
+
+
+def test_requests_and_local_permits_do_not_share_a_pool_with_the_access_that_the_platform_granted() -> None:
+    cases = (TemplateKind.GLOBAL, active()), (TemplateKind.GLOBAL, requested()), (TemplateKind.LOCAL, active())
+    records = [record_of(retained(*case), "solar", "90d", at()) or {} for case in cases]
+    assert [usage_of(record).pool for record in records] == ["granted", "other", "other"]
+
+
+@pytest.mark.parametrize(
+    ("stored", "limit"),
+    [
+        (Usage("granted", "solar", TENANT_LIMIT - 10), ""),
+        (Usage("granted", "solar", TENANT_LIMIT), "this tenant"),
+        (Usage("granted", "wind", TENANT_LIMIT), ""),
+        (Usage("granted", "wind", POOL_LIMIT), "the cluster"),
+        (Usage("other", "solar", POOL_LIMIT), ""),
+    ],
+)
+def test_a_record_must_fit_the_limits_of_its_tenant_and_its_pool(stored: Usage, limit: str) -> None:
+    message = exceeded_limit(Usage("granted", "solar", 10), [stored])
+    assert limit in message if limit else not message
+
+
+def test_a_record_without_annotations_stays_and_counts_for_nothing() -> None:
+    assert (is_due({"metadata": {}}, at()), usage_of({"metadata": {}}).size) == (False, 0)
+
+
+def test_the_ten_minutes_count_from_the_first_failure() -> None:
+    status, first = with_failure(active(), Unavailable("busy"), at())
+    assert (first, with_failure(status, Unavailable("still busy"), at(9))[1]) == (at(10), at(10))
