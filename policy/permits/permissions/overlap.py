@@ -8,6 +8,7 @@ from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest, text_at
 from policy.kube.timestamps import parse_time
 from policy.permits.approval.actors import same
+from policy.permits.permissions.access import for_review
 from policy.permits.permissions.grants import ALL, ANYBODY, overlaps
 from policy.permits.phases.extension import data_keys, ended_early
 from policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED
@@ -71,7 +72,7 @@ def _describe_shared_access(permit: Manifest, other: Manifest) -> str:
     """Returns "" if the permits grant nothing in common."""
     if _grant_same_access(permit, other):
         return "the same access"
-    pairs = product((permit.get("status") or {}).get("grants") or (), other["status"].get("grants") or ())
+    pairs = product(_grants(permit), _grants(other))
     subjects = sorted({mine["subject"] for mine, theirs in pairs if _intersect(mine, theirs)})
     return f"some of the same permissions to {some(subjects)}" if subjects else ""
 
@@ -89,7 +90,11 @@ def _grant_same_access(permit: Manifest, other: Manifest) -> bool:
 
 
 def _subject_names(permit: Manifest) -> set[str]:
-    return {row["subject"].partition("/")[2] for row in permit["status"].get("grants") or ()} - {""}
+    return {row["subject"].partition("/")[2] for row in _grants(permit)} - {""}
+
+
+def _grants(permit: Manifest) -> list[Manifest]:
+    return for_review(permit.get("status") or {}).get("grants") or []
 
 
 def _groups(permit: Manifest) -> list[Manifest]:

@@ -118,3 +118,11 @@ def test_a_permit_that_is_over_or_deleted_does_not_count() -> None:
 def test_a_user_who_asks_twice_hears_of_the_waiting_request(other: Manifest) -> None:
     warnings = overlap_warnings(one("a", None), [one("b", Phase.REQUESTED, **other)], NOW)
     assert ["solar-prod/b is the same request" in each for each in warnings] == ([] if other else [True])
+
+
+@pytest.mark.parametrize(("url", "overlaps"), [("/openid/v1/jwks", False), ("/metrics", True)])
+def test_two_workloads_do_not_overlap_in_the_discovery_role_of_all_service_accounts(url: str, *, overlaps: bool) -> None:
+    via = "Deployment solar-prod/web through ClusterRoleBinding system:service-account-issuer-discovery"
+    grant = {"subject": "ServiceAccount/solar-prod/default", "verbs": ["get"], "nonResourceURLs": [url], "via": via}
+    other = one("b", Phase.ACTIVE, grant, template=OTHER)
+    assert bool(overlap_warnings(one("a", Phase.EXPIRED, grant), [other], NOW)) == overlaps
