@@ -6,6 +6,7 @@ from apis.kind import EVERY, Parent, parents
 from apis.meta import ACCOUNT_PREFIX, PROTECTED, TARGET_PREFIX, Manifest, Ref, text_at
 from apis.values import value_class
 from policy.account import account_of
+from policy.ssa.origin import is_ended_permit
 from policy.ssa.ownership import Live, observe
 
 
@@ -25,7 +26,8 @@ def locking_parents(manifest: Manifest) -> tuple[Parent, ...]:
     itself = f"{key.kind}.{key.group}/{key.name}"
     marks = (name for name, value in (metadata.get("annotations") or {}).items() if value == itself)
     live = observe(manifest)
-    found = [_parent(live, name.removeprefix(TARGET_PREFIX)) for name in sorted(marks) if name.startswith(TARGET_PREFIX)]
+    uids = (name.removeprefix(TARGET_PREFIX) for name in sorted(marks) if name.startswith(TARGET_PREFIX))
+    found = [_parent(live, uid) for uid in uids if not is_ended_permit(metadata, uid)]
     known = tuple(parent for parent in found if parent is not None and not parent.traits.temporary)
     return known if len(known) == len(found) else ()
 

@@ -74,6 +74,13 @@ def protection_in(value: str) -> str:
     return parts[2] if parts else ""
 
 
+def is_ended_permit(metadata: Manifest, uid: str) -> bool:
+    """Whether the object has the origin of this permit without its label. Any user may write such annotations."""
+    if PARENT_PREFIX + uid in (metadata.get("labels") or {}):
+        return False
+    return f" {PERMIT_TITLE}" in (metadata.get("annotations") or {}).get(ORIGIN_PREFIX + uid, "")
+
+
 def origins(metadata: Manifest) -> Iterator[Origin]:
     """The origins on an object that admission guards."""
     labels, annotations = metadata.get("labels") or {}, metadata.get("annotations") or {}
@@ -82,7 +89,7 @@ def origins(metadata: Manifest) -> Iterator[Origin]:
     for key, value in annotations.items():
         if key.startswith(ORIGIN_PREFIX) and (parts := _parts(value)):
             target, word, protection, title = parts
-            if title.startswith(PERMIT_TITLE) and PARENT_PREFIX + key.removeprefix(ORIGIN_PREFIX) not in labels:
+            if is_ended_permit(metadata, key.removeprefix(ORIGIN_PREFIX)):
                 continue
             protection, _, digest = protection.partition(":")
             yield Origin(

@@ -11,7 +11,17 @@ from typing import Any
 
 import orjson
 
-from apis.meta import ADDED_PREFIX, OVERRIDDEN_PREFIX, PROTECTED, SHARED_PREFIX, TARGET_PREFIX, Manifest, Ref, text_at
+from apis.meta import (
+    ADDED_PREFIX,
+    OVERRIDDEN_PREFIX,
+    PARENT_PREFIX,
+    PROTECTED,
+    SHARED_PREFIX,
+    TARGET_PREFIX,
+    Manifest,
+    Ref,
+    text_at,
+)
 
 _Field = tuple[str, ...]
 _Fields = frozenset[_Field]
@@ -57,11 +67,12 @@ def _with_value(owners: dict[str, Any], owner: str, value: Any) -> dict[str, Any
 
 
 def _protecting_parents(found: Manifest) -> list[str]:
-    """Admission guards the metadata of these parents. It ignores a target annotation that names another object."""
+    """Admission guards the metadata of these parents. It ignores a target annotation for another object, or without a label."""
     ref, metadata = Ref.of(found), found["metadata"]
     annotations = metadata["annotations"] if PROTECTED in metadata["labels"] else {}
     named = (key for key, value in annotations.items() if value == f"{ref.kind}.{ref.group}/{ref.name}")
-    return [key.removeprefix(TARGET_PREFIX) for key in named if key.startswith(TARGET_PREFIX)]
+    uids = (key.removeprefix(TARGET_PREFIX) for key in named if key.startswith(TARGET_PREFIX))
+    return [uid for uid in uids if PARENT_PREFIX + uid in metadata["labels"]]
 
 
 def _listed_fields(found: Manifest, uid: str) -> _Fields | None:

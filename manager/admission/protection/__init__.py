@@ -2,6 +2,7 @@
 
 An object is *protected* if it has the label `copyhold.dev/protected` and an annotation `target.copyhold.dev/<uid>` with its own
 kind and name. Metadata that another controller copies (from a Service to its EndpointSlices) names a different object.
+The annotations of a permit mean nothing without its label, because `kubectl rollout undo` brings them back after its end.
 
 A parent *binds* everyone but its own ServiceAccount. A *local* parent is one that a tenant can write, and does not bind a user
 who may delete `records.copyhold.dev`. All other parents belong to the *platform*.

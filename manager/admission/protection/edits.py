@@ -15,6 +15,7 @@ from manager.admission.protection.shared import (
     OLD_ORIGIN,
     PROTECTS_ONLY_FIELDS,
     WATCHED_KINDS,
+    counts,
     keeps_keys,
 )
 from manager.admission.restores import BODY_KEPT, CONTENT_KEPT, NAMES_NEW_RESTORE, restore_name, same
@@ -77,11 +78,14 @@ _FOR_ANY_USER = {
 }
 
 
-def _names_permit(annotations: str) -> str:
+def _names_permit(thing: str, annotations: str) -> str:
     return cel(f"""
         {annotations}.exists(k,
-            k.startsWith('{ACTIVE_UNTIL_PREFIX}')
-            || (k.startsWith('{ORIGIN_PREFIX}') && {annotations}[k].contains(' {PERMIT_TITLE}'))
+            (
+                k.startsWith('{ACTIVE_UNTIL_PREFIX}')
+                || (k.startsWith('{ORIGIN_PREFIX}') && {annotations}[k].contains(' {PERMIT_TITLE}'))
+            )
+            && {counts(thing, annotations)}
         )
     """)
 
@@ -102,7 +106,7 @@ _FOR_RESTORES = {
     "overwrites": cel(f"""
         {NAMES_NEW_RESTORE}
         && (
-            !({_names_permit("variables.marks")} || {_names_permit("variables.oldMarks")})
+            !({_names_permit("object", "variables.marks")} || {_names_permit("oldObject", "variables.oldMarks")})
             // The saved content of a permit's target is refused, and Velero then sets only its labels.
             // A refusal of these would be an error of the restore.
             || ({keeps_keys("labels", _NOT_VELERO_KEY)} && {same("annotations")} && variables.entriesKept && {BODY_KEPT})

@@ -66,6 +66,20 @@ PROTECTS_ONLY_FIELDS = f"{ADOPTED_NAMESPACE} || {OLD_ORIGIN}.matches(' {Protecti
 _IS_MARK = f"(k in ['{MANAGED}', '{PROTECTED}'] || k.contains('.{GROUP}/'))"
 
 
+def counts(thing: str, marks: str) -> str:
+    """CEL: the annotation `k` is not that of an ended permit, which has an origin in `marks`, but no label on `thing`."""
+    uid = "k.substring(k.lastIndexOf('/') + 1)"
+    return cel(f"""
+        (
+            {thing}.metadata.?labels[?('{PARENT_PREFIX}' + {uid})].hasValue()
+            || !{marks}[?('{ORIGIN_PREFIX}' + {uid})].orValue('').contains(' {PERMIT_TITLE}')
+        )
+    """)
+
+
+_COUNTS, _COUNTED = counts("object", "variables.marks"), counts("oldObject", "variables.oldMarks")
+
+
 def keeps_keys(field: str, chosen: str) -> str:
     """CEL: the update adds, changes and removes none of the `labels` or `annotations` for whose key `k` the test is true."""
     new, old = f"object.metadata.?{field}.orValue({{}})", f"oldObject.metadata.?{field}.orValue({{}})"
@@ -93,11 +107,11 @@ _OBJECT = {
     # The object is protected, after and before the request.
     "held": cel(f"""
         object != null && {labelled("object")}
-        && variables.marks.exists(k, k.startsWith('{TARGET_PREFIX}') && variables.marks[k] == variables.self)
+        && variables.marks.exists(k, k.startsWith('{TARGET_PREFIX}') && variables.marks[k] == variables.self && {_COUNTS})
     """),
     "wasHeld": cel(f"""
         oldObject != null && {labelled("oldObject")}
-        && variables.oldMarks.exists(k, k.startsWith('{TARGET_PREFIX}') && variables.oldMarks[k] == variables.self)
+        && variables.oldMarks.exists(k, k.startsWith('{TARGET_PREFIX}') && variables.oldMarks[k] == variables.self && {_COUNTED})
     """),
 }
 
@@ -105,7 +119,7 @@ _PARENTS = {
     # The UIDs of the parents that protect the object before the request.
     "parents": cel(f"""
         variables.oldMarks
-            .filter(k, k.startsWith('{TARGET_PREFIX}') && variables.oldMarks[k] == variables.self)
+            .filter(k, k.startsWith('{TARGET_PREFIX}') && variables.oldMarks[k] == variables.self && {_COUNTED})
             .map(k, k.substring({len(TARGET_PREFIX)}))
     """),
     # The parents that bind the user.
@@ -136,7 +150,10 @@ _EXEMPTION = {
     "sameMarks": cel(f"""
         variables.held && variables.wasHeld
         && {keeps_keys("labels", _IS_MARK)}
-        && {keeps_keys("annotations", _IS_MARK)}
+        && variables.marks.all(k,
+            !{_IS_MARK} || !{_COUNTS} || (variables.oldMarks[?k] == optional.of(variables.marks[k]) && {_COUNTED})
+        )
+        && variables.oldMarks.all(k, !{_IS_MARK} || !{_COUNTED} || (k in variables.marks && {_COUNTS}))
     """),
     # The request ends the protection, or keeps its metadata.
     # An exempt user could otherwise invent a parent that binds everyone, or disguise a local one.

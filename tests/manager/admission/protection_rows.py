@@ -13,6 +13,7 @@ from apis.meta import (
     LISTS_PREFIX,
     LOCAL_PREFIX,
     ORIGIN_PREFIX,
+    PARENT_PREFIX,
     PROTECTED,
     TARGET_PREFIX,
 )
@@ -60,6 +61,8 @@ ENDS = {ACTIVE_UNTIL_PREFIX + "permit": NOW}
 PERMIT = edited(protected(PLAIN, "permit"), annotations=ENDS)
 LOCAL_PERMIT = edited(PERMIT, annotations={LOCAL_PREFIX + "permit": "true"})
 UNWATCHED_PERMIT = edited(protected(plain("Endpoints"), "permit"), annotations=ENDS)
+OF_PERMIT = PERMIT["metadata"]["annotations"]
+ROLLED_BACK = edited(FIELDS, annotations=OF_PERMIT)
 TIMER = protected(plain("Job", "batch", FAIL_SAFE_PREFIX + "permit"), "permit")
 
 OWNER = {"apiVersion": "v1", "kind": "Secret", "name": "owner", "uid": "1"}
@@ -102,6 +105,12 @@ ALLOWED: dict[str, dict[str, AdmissionRequest]] = {
         "a preset's controller labels a Namespace": update(PLATFORM_CONTROLLER, NAMESPACE, edited(NAMESPACE, labels={"b": "1"})),
         "a user adds a finalizer": update(USER, WHOLE, edited(WHOLE, finalizers=WAIT)),
         "a user adds a key beside protected fields": update(USER, FIELDS, with_data(FIELDS, b="1")),
+        "a user brings back the annotations of an ended permit": update(USER, FIELDS, ROLLED_BACK),
+        "a user removes the annotations of an ended permit": update(USER, ROLLED_BACK, FIELDS),
+        "an ended permit protects nothing": update(USER, ROLLED_BACK, with_data(ROLLED_BACK, b="1")),
+        "a restore overwrites an ended permit's target": update(
+            ADMINISTRATOR, ROLLED_BACK, edited(with_data(ROLLED_BACK, a="2"), labels=RESTORE)
+        ),
         "a user changes a merged list": update(USER, MERGED, with_data(MERGED, a="2")),
         "a user fills a placeholder": update(USER, BLANK_TLS, with_data(BLANK_TLS, **{"tls.crt": "AA=="})),
         "a restore writes managedFields": update(ADMINISTRATOR, edited(WHOLE, managedFields=VELERO), WHOLE),
@@ -173,6 +182,18 @@ REFUSED: dict[str, dict[str, tuple[AdmissionRequest, str]]] = {
         ),
     },
     "edit": {
+        "a user labels an ended permit": (
+            update(USER, ROLLED_BACK, edited(ROLLED_BACK, labels={PARENT_PREFIX + "permit": "adopted"})),
+            _CHANGE,
+        ),
+        "a user disguises an ended permit as a parent": (
+            update(USER, ROLLED_BACK, edited(ROLLED_BACK, annotations={ORIGIN_PREFIX + "permit": None})),
+            _CHANGE,
+        ),
+        "a user disguises a parent as an ended permit": (
+            update(USER, FIELDS, edited(FIELDS, annotations={ORIGIN_PREFIX + "global": OF_PERMIT[ORIGIN_PREFIX + "permit"]})),
+            _CHANGE,
+        ),
         "a user changes a value": (update(USER, WHOLE, with_data(WHOLE, a="2")), _CHANGE),
         "a user adds a key": (update(USER, WHOLE, with_data(WHOLE, b="1")), _ALLOW_FIELDS),
         "a user removes the label": (update(USER, FIELDS, edited(FIELDS, labels=UNLOCK)), _CHANGE),

@@ -116,8 +116,15 @@ def test_the_record_of_a_secret_has_neither_values_nor_digests():
 def test_the_two_records_of_release_0_6_0_count_as_one(of_permit, of_parent, named, expected):
     found = with_rows(with_rows(marked(A, MINE), "p", *of_permit), "g", *of_parent)
     found = annotated(found, f"{TARGET_PREFIX}g", named or f"ConfigMap./{want().key.name}")
-    found["metadata"]["labels"][PROTECTED] = "true"
+    found["metadata"]["labels"] |= {PROTECTED: "true", f"{PARENT_PREFIX}g": "created"}
     assert ended(item(found), permit(), found)["data"] == expected
+
+
+def test_the_record_of_a_parent_without_its_label_is_ignored():
+    found = with_rows(with_rows(marked(A, MINE), "p", ["g", KEY, "5"]), "g", ["g", KEY, "6"])
+    found = annotated(found, f"{TARGET_PREFIX}g", f"ConfigMap./{want().key.name}")
+    found["metadata"]["labels"][PROTECTED] = "true"
+    assert ended(item(found), permit(), found)["data"] == {"a": "5"}
 
 
 @pytest.mark.parametrize(
