@@ -87,7 +87,7 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         """`report` queues the status of the parent with this UID."""
         super().__init__(cluster, cache, elector, now)
         self._report = report
-        self.role_changed: Callable[[Key, Key], None] = lambda _role, _parent: None
+        self.role_changed: Callable[[Key, Key | None], None] = lambda _role, _parent: None  # None: it is not generated
         self._queue = Queue(tenant=lambda key: tenant_at(key.namespace, cache.tenancy))
         self._checks = PruneRoleChecks(cluster, cache, now)
         self._outdated: dict[Key, tuple[str, datetime]] = {}  # the UID, and when this replica first saw it deleted or replaced
@@ -98,10 +98,10 @@ class GeneratedRoleLoop(StatusLoop[Key]):
         """Handle a watch event of a role or a binding. The cost does not depend on the number of roles."""
         metadata = event.object["metadata"]
         key = Key(RBAC, kind, metadata.get("namespace", ""), metadata["name"])
-        if (grantee := parent_of_role(key.name)) is None:
-            return
+        grantee = parent_of_role(key.name)
         is_present = event.type != "DELETED" and is_generated(event.object)
-        if not is_present and key not in self._cache.roles:
+        if grantee is None or (not is_present and key not in self._cache.roles):
+            self.role_changed(key, None)
             return
         self.role_changed(key, grantee)
         self._queue_prune_role(key)

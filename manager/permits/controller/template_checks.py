@@ -53,6 +53,9 @@ log = structlog.get_logger("copyhold")
 PERIOD = 60.0
 """Seconds between two checks of a template."""
 
+BINDING_DELAY = 2.0
+"""Seconds between a change of RBAC and the check of the approvers. One check covers all changes in that time."""
+
 MAX_NAMESPACES = 20
 """In how many namespaces an approver without a cluster-wide role is checked. Those with a waiting request come first."""
 
@@ -80,6 +83,8 @@ class TemplateChecks(StatusLoop[str]):
         self._uids: dict[Key, str] = {}
         self._templates: dict[str, Manifest] = {}  # the last valid version
         self._warnings: dict[str, dict[str, str]] = {}
+        self._awaiting: dict[str, set[str]] = {}  # by namespace, the templates whose approvers may lack a role; "" has all
+        self._awaited: dict[str, Sequence[str]] = {}  # the inverse
         self._shortages: dict[str, str] = {}
         self._shortages_expire = -inf
 
@@ -97,10 +102,15 @@ class TemplateChecks(StatusLoop[str]):
         stored = {each["type"]: each["message"] for each in status.get("conditions") or () if each["type"] in kept}
         return self._warnings.setdefault(uid, stored)
 
-    def role_changed(self, role: Key, template: Key) -> None:
-        """Check a template at once if its runner lacks permissions, because this generated role or binding may grant them."""
-        uid = self._uids.get(template, "")
-        if Reason.FORBIDDEN in self._warnings.get(uid, ()):
+    def role_changed(self, role: Key, template: Key | None) -> None:
+        """Check the templates whose runner or approvers lack permissions that this role or binding may grant.
+
+        `template` is the one for which it was generated.
+        """
+        if template is None:
+            for uid in self._awaiting.get(role.namespace, ()):
+                self.later(uid, BINDING_DELAY)
+        elif Reason.FORBIDDEN in self._warnings.get(uid := self._uids.get(template, ""), ()):
             self._access[uid].likely = role.namespace or self._access[uid].likely
             self.changed(uid)
 
@@ -110,6 +120,17 @@ class TemplateChecks(StatusLoop[str]):
             del self._uids[key]
         for known in (self._warnings, self._access, self._search_due):
             known.pop(uid, None)
+        self._await_bindings(uid, ())
+
+    def _await_bindings(self, uid: str, namespaces: Sequence[str]) -> None:
+        for namespace in self._awaited.pop(uid, ()):
+            self._awaiting[namespace].remove(uid)
+            if not self._awaiting[namespace]:
+                del self._awaiting[namespace]
+        if namespaces and uid in self._templates:
+            self._awaited[uid] = namespaces
+            for namespace in namespaces:
+                self._awaiting.setdefault(namespace, set()).add(uid)
 
     def _tenant(self, uid: str) -> str:
         namespace = self._templates[uid]["metadata"].get("namespace", "") if uid in self._templates else ""
@@ -154,16 +175,21 @@ class TemplateChecks(StatusLoop[str]):
             self._store(uid, Reason.FORBIDDEN, denial)
 
     async def _check_approvers(self, template: Manifest) -> str:
-        approvals = template["spec"].get("approvals") or {}
+        uid, approvals = template["metadata"]["uid"], template["spec"].get("approvals") or {}
         if approvals.get("auto") or not approvals.get("approvers"):
+            self._await_bindings(uid, ())
             return ""
         permits = self._cache.permits(template["kind"], template["metadata"]["name"])
         waiting = {permit.namespace for permit in permits if permit.status.get("phase") in UNDECIDED}
         namespaces = sorted(await self._namespaces(template), key=lambda name: (name not in waiting, name))[:MAX_NAMESPACES]
+        self._await_bindings(uid, ["", *namespaces])  # first, because a binding may arrive during the reviews
         found = [
             (approver, await self._first_without_role(template, approver, namespaces)) for approver in approvals["approvers"]
         ]
-        return reviewer_warning(template, [(approver, namespace) for approver, namespace in found if namespace])
+        lacking = [(approver, namespace) for approver, namespace in found if namespace]
+        if not lacking:
+            self._await_bindings(uid, ())
+        return reviewer_warning(template, lacking)
 
     async def _first_without_role(self, template: Manifest, approver: Manifest, namespaces: Sequence[str]) -> str:
         if len(namespaces) > 1 and await self._may_review(template, approver, ""):

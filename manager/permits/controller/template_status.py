@@ -71,8 +71,8 @@ class PermitTemplateLoop(StatusLoop[str]):
             if template["kind"] == GLOBAL:
                 self.changed(uid)
 
-    def role_changed(self, role: Key, owner: Key) -> None:
-        """Handle an event of a generated role or binding."""
+    def role_changed(self, role: Key, owner: Key | None) -> None:
+        """Handle an event of a role or a binding. Only a generated one has an `owner`."""
         if self._checks:
             self._checks.role_changed(role, owner)
 

@@ -53,6 +53,19 @@ def test_a_template_warns_until_its_approvers_have_the_role(permits, role):
     eventually(lambda: warnings(permits, template))
 
 
+@pytest.mark.parametrize("kind", ["RoleBinding", "ClusterRoleBinding"])
+def test_a_new_binding_ends_the_warning_before_the_next_period(permits, monkeypatch, kind):
+    monkeypatch.setattr(template_checks, "PERIOD", 3600)
+    monkeypatch.setattr(template_checks, "BINDING_DELAY", 0.2)
+    stage, name = permits.stage, permits.stage.name("sre")
+    stage.manager(permits=True)
+    template = permits.template(approvals={"approvers": [{"kind": "User", "name": name}]})
+    eventually(lambda: "ReviewerRoleMissing" in warnings(permits, template))
+    binding = role_binding(name, permits.home, "copyhold-permit-reviewer", name)
+    stage.create(binding if kind == "RoleBinding" else binding | {"kind": kind, "metadata": {"name": name}})
+    eventually(lambda: not warnings(permits, template))
+
+
 def test_a_template_warns_until_the_quota_of_jobs_is_raised(permits):
     stage = permits.stage
     stage.manager(permits=True)
