@@ -9,6 +9,7 @@ from policy.account import groups_of
 
 REVIEW = Resource("authorization.k8s.io", "v1", "SelfSubjectAccessReview", "selfsubjectaccessreviews", namespaced=False)
 REVIEWS = Resource("authorization.k8s.io", "v1", "SubjectAccessReview", "subjectaccessreviews", namespaced=False)
+LOCAL_REVIEWS = Resource("authorization.k8s.io", "v1", "LocalSubjectAccessReview", "localsubjectaccessreviews", namespaced=True)
 RULES = Resource("authorization.k8s.io", "v1", "SelfSubjectRulesReview", "selfsubjectrulesreviews", namespaced=False)
 
 
@@ -45,6 +46,13 @@ async def review_status(cluster: Cluster, spec: Manifest) -> Manifest:
     """The status of a SubjectAccessReview with this spec. Raises a Problem if the request fails."""
     review = await cluster.create(REVIEWS, "", {"apiVersion": REVIEWS.api_version, "kind": REVIEWS.kind, "spec": spec})
     return review.get("status") or {}
+
+
+async def is_allowed_in(cluster: Cluster, identity: Manifest, attributes: Manifest) -> bool:
+    """The result of a LocalSubjectAccessReview for a `user` or `groups`, which a namespace admin may create. Raises a Problem."""
+    namespace, spec = attributes["namespace"], identity | {"resourceAttributes": attributes}
+    review = {"apiVersion": LOCAL_REVIEWS.api_version, "kind": LOCAL_REVIEWS.kind, "metadata": {"namespace": namespace}}
+    return bool(((await cluster.create(LOCAL_REVIEWS, namespace, review | {"spec": spec})).get("status") or {}).get("allowed"))
 
 
 def impersonating(account: Identity) -> Manifest:

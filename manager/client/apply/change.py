@@ -13,6 +13,7 @@ from apis.reasons import Reason
 from apis.values import value_class
 from manager.client.apply.accounts import check_impersonation, check_new_accounts, check_runners, check_users, namespace_writes
 from manager.client.apply.checks import check_grants, check_role_tools, check_tools, check_writes, definition_of, may_write
+from manager.client.apply.local_templates import check_local_templates
 from manager.client.apply.ordering import await_controller, check_order
 from manager.client.apply.outdated import before_writing, check_forecast
 from manager.client.apply.readers import PendingDryRun, UserView
@@ -167,6 +168,7 @@ async def plan_change(session: Session, found: Sequence[Found], scope: RoleScope
         check_tools({write.key: write.live for write in changed if write.live})
         check_role_tools({write.key: write.live for write in roles.writes if write.live})
         unchecked = await check_users(session, sorted(each.name for each in holders if each.namespace == ACCOUNTS_NAMESPACE))
+        unchecked += await check_local_templates(session, planner, parents, {write.key for write in changed})
         roles = replace(roles, warnings=[*roles.warnings, *unchecked])
 
     pending = {Identity(holder.namespace, holder.name).user for holder in holders}
