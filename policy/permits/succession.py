@@ -3,12 +3,13 @@
 from collections.abc import Callable, Iterable
 from datetime import datetime
 
+from apis.copyhold.duration import extended_seconds
 from apis.kind import Parent
-from apis.meta import Manifest, Ref, text_at
+from apis.meta import Key, Manifest, Ref, text_at
 from policy.kube.canonical import canonical
 from policy.kube.contents import is_generated, is_stateless
-from policy.kube.timestamps import parse_time
-from policy.permits.phases.schedule import Action, due
+from policy.kube.timestamps import later, parse_time
+from policy.permits.phases.schedule import Action, due, time_limit
 from policy.permits.revocation.fail_safe import without_timer_references
 from policy.ssa.payload import Desired
 from policy.upgrade.follow_ups import are_linked_by_name
@@ -44,6 +45,15 @@ def is_starting_follow_up(other: Parent, permit: Parent, now: datetime) -> bool:
     """Whether `other` follows a permit, and is due but not Active yet, as after an outage of the controller."""
     is_follow_up = text_at(other.status, "request", "extends") == permit.name and in_one_chain(other, permit)
     return is_follow_up and due(other.object, now).action is Action.ACTIVATE
+
+
+def continues_exception(follow_up: Parent, key: Key, now: datetime) -> bool:
+    """Whether a follow-up has this target, and is within its booked time. One that cannot start must not prolong the access."""
+    request = follow_up.status["request"]
+    if all(Ref.of(target).key != key for group in request["resources"] for target in group["targets"]):
+        return False
+    length = time_limit(request)
+    return not length or now < later(parse_time(request["startTime"]), extended_seconds(length))
 
 
 def first_uid(permit: Parent) -> str:

@@ -10,8 +10,10 @@ from manager.permits.snapshot import secrets
 from manager.permits.snapshot.layout import targets_of
 from manager.reconcile.planning.plan_context import PlanContext
 from policy.kube.contents import has_data, is_binding
+from policy.permits.exceptions.record import can_record
 from policy.permits.phases.extension import data_keys
 from policy.permits.succession import (
+    continues_exception,
     extends,
     in_one_chain,
     is_starting_follow_up,
@@ -103,11 +105,23 @@ async def _with_successor(plan_ctx: PlanContext, permit: Parent, item: Item, now
         continues = succeeds(other, permit, now) or (has_data(item.record) and keeps_data(other, permit, now))
         if continues and await plan_ctx.created_by(hold.parent, item.key):
             return item.with_proof(Proof.SUCCESSOR, hold)
-    if item.live is not None and has_data(item.record) and not permit.deleting:
-        for other in plan_ctx.permits_in(permit.namespace):
-            if is_starting_follow_up(other, permit, now) and item.key in data_keys(other.status):
-                return replace(item, known=False, condition=Unavailable(f"its data waits for the follow-up {other.name}"))
+    if follow_up := _awaited_follow_up(plan_ctx, permit, item, now):
+        return replace(item, known=False, condition=Unavailable(f"it waits for the follow-up {follow_up.name}"))
     return await _with_adoption(plan_ctx, item) if permit.is_local and not is_binding(item.key) else item
+
+
+def _awaited_follow_up(plan_ctx: PlanContext, permit: Parent, item: Item, now: datetime) -> Parent | None:
+    """A late follow-up that needs the target: for its data, or for the record of the fields that clients have changed."""
+    if item.live is None or permit.deleting:
+        return None
+    mine = item.live.held_by(permit.manager)
+    is_data, is_exception = has_data(item.record), mine is not None and mine.exception_record and can_record(item.key)
+    for other in plan_ctx.permits_in(permit.namespace) if is_data or is_exception else ():
+        if is_starting_follow_up(other, permit, now) and (
+            (is_data and item.key in data_keys(other.status)) or (is_exception and continues_exception(other, item.key, now))
+        ):
+            return other
+    return None
 
 
 async def _with_adoption(plan_ctx: PlanContext, item: Item) -> Item:

@@ -63,11 +63,10 @@ class PermitSide(ExceptionHooks):
         if not has_record(decision, owner):
             return writing
         record = _own_record(decision, owner, found)
-        if not record.digests and not record.superseded:
+        if not record.digests:
             _check_alone(decision.item, found, record)
         if record.superseded:
-            reason = Reason.CONTESTED if _is_contested(decision) else Reason.SUPERSEDED
-            decision = replace(decision, left_out=reason, message=_describe(record.superseded))
+            decision = replace(decision, left_out=Reason.SUPERSEDED, message=_describe(record.superseded))
         body = in_live_order(left_out(writing.body, record.superseded), found)
         # After a loss of managedFields, a client's value has no owner, and would be removed with its map.
         unowned = rendered(frozenset(record.superseded), found) - with_ancestors(fields_of(*entries_of(found)))
@@ -103,10 +102,6 @@ def has_record(decision: Decision, owner: Owner) -> bool:
     return releases or (decision.forces and not owner.local and bool(overridable(decision.item)))
 
 
-def _is_contested(decision: Decision) -> bool:
-    return decision.item.record is not None and decision.item.record.reason == Reason.CONTESTED
-
-
 def _changed_fields(item: Item, found: Manifest) -> Fields:
     assert item.desired is not None  # noqa: S101 - only desired targets are applied
     return changed_fields(found, item.desired, fields_of(*entries_of(found)))
@@ -117,22 +112,29 @@ def _own_record(decision: Decision, owner: Owner, found: Manifest) -> ExceptionR
     item, records = decision.item, records_of(found)
     is_complete = all(each.version == found["apiVersion"] for each in records.values())
     record = records.pop(owner.manager, None)
+    others = {manager: current(each, found, manager) for manager, each in records.items()}
     if record is None:
-        record = ExceptionRecord({}, {}, {}, "")
+        record = ExceptionRecord({}, {}, _superseded_in_chain(item, others), "")
         if item.record is not None and item.record.uid == found["metadata"]["uid"] and can_record(item.key):
             # An administrator has replaced the object together with the record.
             record = record.leaving({field: writer_of(found, field) for field in leaves(_changed_fields(item, found))})
     elif can_record(item.key):
-        record = current(record, found, owner.manager, insists=not _is_contested(decision))
-    others = (current(each, found, manager).earlier for manager, each in records.items())
-    earlier = {field: each for values in (*others, record.earlier) for field, each in values.items()}
+        record = current(record, found, owner.manager)
+    earlier = {field: each for one in (*others.values(), record) for field, each in one.earlier.items()}
     return replace(record, earlier=earlier, version=found["apiVersion"] if is_complete else "")
+
+
+def _superseded_in_chain(item: Item, records: Mapping[str, ExceptionRecord]) -> dict[Field, str]:
+    """A follow-up leaves the same fields alone as its predecessor."""
+    chain = {other.hold.manager for other in item.overrides if other.continues} if can_record(item.key) else ()
+    return {field: client for manager in records if manager in chain for field, client in records[manager].superseded.items()}
 
 
 def _check_alone(item: Item, found: Manifest, record: ExceptionRecord) -> None:
     assert item.desired is not None  # noqa: S101 - only desired targets are applied
     replaced = frozenset(field for field, each in record.earlier.items() if each.value is not MISSING)
     fields = _changed_fields(item, found) | rendered(replaced, item.desired.manifest)
+    fields -= within(fields, record.superseded)
     for other in item.overrides:
         if other.active and not other.continues and (common := fields & owned_by(found, other.hold.manager)):
             paths = some(sorted(map(readable, common)))

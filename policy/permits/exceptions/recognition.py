@@ -1,4 +1,4 @@
-"""Recognises the exceptions of an object: the permits that force its fields, and those that have ended."""
+"""Recognises the exceptions of an object: the permits that force its fields, have ended, or are in the same chain."""
 
 from collections.abc import Iterator
 from datetime import datetime
@@ -7,7 +7,7 @@ from apis.copyhold.globaltenantresource import KIND as GLOBAL
 from apis.kind import Parent
 from apis.meta import Key, Manifest, Ref, text_at
 from policy.permits.exceptions.record import can_record
-from policy.permits.succession import grants_access
+from policy.permits.succession import grants_access, in_one_chain
 from policy.plan.decision import Item, Override
 from policy.plan.ownership.ranking import ParentOf
 from policy.ssa.ownership import Holding
@@ -26,7 +26,7 @@ def exceptions_of(item: Item, parent: Parent, parent_of: ParentOf, now: datetime
         if permit is None or not permit.traits.temporary or (permit.is_local and not parent.is_local):
             continue
         active = grants_access(permit, now)
-        if not active or _forces(permit, item.key):
+        if not active or _forces(permit, item.key) or in_one_chain(parent, permit):
             until = text_at(permit.status, "active", "until")
             title = f"{permit} until {until}" if until else f"{permit} without an end"
             yield permit, Override(hold, title, active)

@@ -5,7 +5,7 @@ It is an annotation on the target, so that the permit's end needs only the objec
     overridden.copyhold.dev/<uid>: [["Apply/helm", ["f:spec", "f:hard", "f:pods"], "10"], ["", ["f:spec", "f:x"], null]]
 
 A row has an owner, a field and its earlier value. The owner is `<operation>/<field manager>`, the UID of a GlobalTenantResource,
-`Update/` if the value has no owner, or "" if the field has no value. Three more rows have the other parts of `ExceptionRecord`.
+`Update/` if the value has no owner, or "" if the field has no value. Further rows have the other parts of `ExceptionRecord`.
 """
 
 from collections.abc import Collection, Iterable, Mapping
@@ -33,7 +33,12 @@ from policy.ssa.writers import WIPED, is_permit, without_marks
 from policy.upgrade.exceptions import NO_VALUE, Rows, converted, stored_rows
 
 _NO_OWNER = "Update/"
-_VERSION, _DIGESTS, _SUPERSEDED = ((NO_VALUE, (name,)) for name in ("f:apiVersion", "f:applied", "f:superseded"))
+_VERSION, _DIGESTS, _SUPERSEDED, _REPAIRS = (
+    (NO_VALUE, (name,)) for name in ("f:apiVersion", "f:applied", "f:superseded", "f:repairs")
+)
+
+MAX_REPAIRS = 3
+"""How often a permit applies a value again after a client has put the earlier one back."""
 
 
 class Earlier(NamedTuple):
@@ -51,6 +56,7 @@ class ExceptionRecord:
     digests: Mapping[Field, str]  # of the permit's own values
     superseded: Mapping[Field, str]  # the fields that it leaves alone, with the field manager that has changed each
     version: str  # the API version, if `earlier` is known to be complete
+    repairs: tuple[Field, ...] = ()  # a field for each time that the permit has applied it again
 
     def before(self, field: Field) -> Earlier | None:
         """The earlier state of a field. None if the permit has only repeated its value."""
@@ -62,7 +68,7 @@ class ExceptionRecord:
         gone = within([*self.earlier, *self.digests], superseded)
         earlier = {field: each for field, each in self.earlier.items() if field not in gone}
         digests = {field: each for field, each in self.digests.items() if field not in gone}
-        return ExceptionRecord(earlier, digests, {**self.superseded, **superseded}, self.version)
+        return replace(self, earlier=earlier, digests=digests, superseded={**self.superseded, **superseded})
 
 
 def can_record(key: Key) -> bool:
@@ -83,13 +89,13 @@ def _read(found: Manifest, permit: PermitMarks) -> ExceptionRecord:
     rows = stored_rows(found, permit.uid)
     if _DIGESTS not in rows:
         rows = converted(rows, found, permit.uid, own, fields_of(*entries_of(found)), has_list=permit.has_field_list)
-    version, digests, superseded = (rows.pop(key, "") for key in (_VERSION, _DIGESTS, _SUPERSEDED))
+    version, digests, superseded, repairs = (rows.pop(key, "") for key in (_VERSION, _DIGESTS, _SUPERSEDED, _REPAIRS))
 
     earlier: dict[Field, Earlier] = {}
     for (owner, field), value in rows.items():
         owners = (earlier.get(field, Earlier()).owners | {owner}) - {_NO_OWNER}
         earlier[field] = Earlier() if owner == NO_VALUE else Earlier(value, owners)
-    record = ExceptionRecord(earlier, _by_field(digests), _by_field(superseded), version)
+    record = ExceptionRecord(earlier, _by_field(digests), _by_field(superseded), version, tuple(map(tuple, repairs)))
     if digests:
         return record
     # Without digests, a value counts as the permit's unless it is absent, or a client has taken it.
@@ -110,6 +116,8 @@ def annotation(record: ExceptionRecord, key: Key, manager: str) -> tuple[str, st
         _DIGESTS: sorted(record.digests.items()) if can_record(key) else [],
         _SUPERSEDED: sorted(record.superseded.items()),
     }
+    if record.repairs:
+        rows[_REPAIRS] = sorted(record.repairs)
     for field, (value, owners) in record.earlier.items():
         rows |= {(NO_VALUE, field): None} if value is MISSING else {(owner, field): value for owner in owners or [_NO_OWNER]}
     stored = [(*row, rows[row]) for row in sorted(rows)]
@@ -119,22 +127,26 @@ def annotation(record: ExceptionRecord, key: Key, manager: str) -> tuple[str, st
     return OVERRIDDEN_PREFIX + manager.removeprefix(PERMIT_MANAGER), text
 
 
-def current(record: ExceptionRecord, found: Manifest, manager: str, *, insists: bool = True) -> ExceptionRecord:
+def current(record: ExceptionRecord, found: Manifest, manager: str) -> ExceptionRecord:
     """The record without the fields that a client has changed, unless a parent protects them.
 
-    A permit that `insists` also keeps a field that has its earlier value again.
+    A field that has its earlier value again stays `MAX_REPAIRS` times. The record counts the next apply as such a repair.
     """
     own = owned_by(found, manager)
     protecting = {hold.parent for hold in summarize(found).holdings if hold.protects}
-    superseded = {}
+    superseded, repairs = {}, list(record.repairs)
     for field, digest in digests_of(found, record.digests.keys() - own).items():
         if digest == record.digests[field]:
             continue
         changed = min((each for each in with_ancestors([field]) if stored_at(found, each) is MISSING), default=field)
         before = record.before(changed)
-        if before is None or not (before.owners & protecting or (insists and before.value == stored_at(found, changed))):
+        if before is not None and before.owners & protecting:
+            continue
+        if before is not None and before.value == stored_at(found, changed) and repairs.count(field) < MAX_REPAIRS:
+            repairs.append(field)
+        else:
             superseded[changed] = writer_of(found, changed)
-    return record.leaving(superseded)
+    return replace(record.leaving(superseded), repairs=tuple(repairs))
 
 
 def digests_of(found: Manifest, fields: Iterable[Field]) -> dict[Field, str]:

@@ -1,5 +1,6 @@
 """Performs a history on a cluster, and compares the subject with its twin after each step."""
 
+from collections import Counter
 from itertools import count, groupby
 from random import Random
 from threading import Lock
@@ -21,6 +22,7 @@ PROTECTION = {"whole": {}, "fields": {"protection": "Fields"}, "open": {"protect
 WRITES = ("helm", "kubectl", "scale")
 REPAIRS = 3
 """After so many writes of clients, the controller restarts and forgets its repairs. Five would make a target Contested."""
+MAX_REPAIRS = 3
 TIMEOUT = 60
 
 
@@ -38,6 +40,7 @@ class Play:
         self.random = Random(kills) if kills else None
         self.parent, self.templates, self.active, self.ending = None, {}, {}, []
         self.superseded = set()  # the fields that a permit has lost to a client
+        self.reverts = Counter()  # by the newest permit of a field, how often a client has put the earlier value back
         self.stale = set()  # the annotations of ended permits that `undo` has restored
         self.last, self.repairs = None, 0
         self.is_disturbed, self.writes, self.writer = False, count(), Lock()
@@ -243,7 +246,10 @@ class Play:
         if how:
             self.manager.start()
         for each in () if written is None or is_undone else sorted(self.overridden):
-            if written.get(each) not in (FORCED, self.kind.values(twin).get(each)):
+            if written.get(each) == FORCED:
+                continue
+            self.reverts[newest := self.active[each][-1]["metadata"]["uid"]] += 1
+            if written.get(each) != self.kind.values(twin).get(each) or self.reverts[newest] > MAX_REPAIRS:
                 self.superseded.add(each)
                 # The API server records no field manager for a removal, or for a scale to 0, which `Scale` omits.
                 self._await_superseded(each, client if written.get(each, "0") != "0" and how != "wipe" else "")
@@ -286,7 +292,6 @@ class Play:
         self.manager.clock.forward(minutes=MINUTES[verb])
         self.manager.start()
         if verb == "extend":
-            self.superseded = set()
             self._await_active()
 
     def _approved(self, name, **spec):

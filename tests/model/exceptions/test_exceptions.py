@@ -22,6 +22,7 @@ REGRESSIONS = [
     "start none; helm pods 3; grant pods open; kubectl pods 6; extend; helm pods 3; toggle busy",
     # A client applies its values again, or writes a new one.
     "start none; helm pods 4; grant pods open; helm; helm services 3; helm pods 3; helm pods 4",
+    "start none; helm pods 4; grant pods open; helm; helm; restart; helm; helm; extend; pass",
     "start none; helm pods 4; grant pods; helm services 3; end pods; helm services 3",
     "start none; helm pods 4; grant pods open; kubectl pods 6 wipe; restart",
     "start none; grant pods open; grant services open; kubectl pods 6 wipe",

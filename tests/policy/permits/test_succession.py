@@ -7,7 +7,8 @@ import pytest
 
 from apis.copyhold.resourcepermit import KIND
 from apis.kind import Parent
-from policy.permits.succession import extends, is_starting_follow_up, succeeds
+from apis.meta import Key
+from policy.permits.succession import continues_exception, extends, is_starting_follow_up, succeeds
 
 NOW = datetime(2026, 3, 1, 12, tzinfo=UTC)
 
@@ -71,3 +72,12 @@ def test_a_follow_up_does_not_continue_a_namesake_in_another_namespace() -> None
 )
 def test_a_follow_up_is_starting_while_it_is_due_and_not_active(other: Parent, expected: bool) -> None:
     assert is_starting_follow_up(other, permit(), NOW) is expected
+
+
+@pytest.mark.parametrize(
+    ("name", "duration", "expected"), [("a", "61m", True), ("a", "0s", True), ("a", "1h", False), ("b", "61m", False)]
+)
+def test_an_exception_waits_only_for_a_follow_up_with_its_target_and_time_left(name: str, duration: str, expected: bool) -> None:
+    resources = [{"targets": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": "shop"}}]}]
+    follow_up = permit(request={"startTime": "2026-03-01T11:00:00Z", "duration": duration, "resources": resources})
+    assert continues_exception(follow_up, Key("", "ConfigMap", "shop", "a"), NOW) is expected

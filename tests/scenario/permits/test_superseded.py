@@ -2,12 +2,11 @@
 
 import pytest
 
-from policy.plan.writing.backoff import FIGHT_LIMIT
 from tests.scenario.permits.actions import expire, given, pass_time, said
 from tests.support.api import eventually, ref
 from tests.support.permit.earlier_values import limits, offer
 from tests.support.permit.exceptions import Baseline, quota
-from tests.support.permit.follow_ups import ends
+from tests.support.permit.follow_ups import ends, follow_up
 
 
 def reports(permits, permit, reason):
@@ -74,26 +73,58 @@ def test_a_new_value_wins_without_managed_fields(permits, is_running):
 
 
 @pytest.mark.e2e
-def test_the_earlier_value_is_replaced_again_until_the_target_is_contested(permits):
+def test_the_earlier_value_is_replaced_again_three_times_even_across_restarts(permits):
     stage, chart = permits.stage, quota(permits.home, pods="10")
     stage.api.apply(chart, manager="helm").expect(201)
     manager = stage.manager(permits=True, patience=0)
     permit = given(permits, offer(permits, quota(pods="50"), protect=False))
-    for _ in range(FIGHT_LIMIT):
+    for _ in range(3):
         stage.api.apply(chart, manager="helm", force=True).expect(200)
         eventually(lambda: limits(permits) == {"pods": "50"})
-
-    def has_stopped():
-        stage.api.apply(chart, manager="helm", force=True).expect(200)
-        return "field manager 'helm' has changed" in said(stage.read(permit))[1]
-
-    eventually(has_stopped)
-    pass_time(manager, minutes=10)
-    manager.idle()
-    assert (limits(permits), said(stage.read(permit))[0]) == ({"pods": "10"}, "Superseded")
-    assert [each["status"]["reason"] for each in stage.read(permit)["status"]["processedItems"]] == ["Contested"]
+        manager.restart()
+    stage.api.apply(chart, manager="helm", force=True).expect(200)
+    assert "field manager 'helm' has changed .spec.hard.pods" in reports(permits, permit, "Superseded")
+    assert limits(permits) == {"pods": "10"}
     expire(permits, permit)
     assert limits(permits) == {"pods": "10"}
+
+
+@pytest.mark.e2e
+@pytest.mark.parametrize("outage", ["", "after the scale", "before the scale"])
+def test_a_follow_up_leaves_a_superseded_field_alone(permits, outage):
+    stage = permits.stage
+    stage.api.apply(whole(permits, replicas=3), manager="team").expect(201)
+    manager = stage.manager(permits=True, patience=0)
+    template = offer(permits, web(permits, replicas=10, minReadySeconds=7))
+    first = given(permits, template)
+    second = follow_up(permits, template, first)
+    if outage == "before the scale":
+        manager.stop()
+    scale(permits, 0)
+    if outage != "before the scale":
+        reports(permits, first, "Superseded")
+        manager.stop()
+    manager.clock.forward(minutes=70 if outage else 56)
+    manager.start()
+    assert ".spec.replicas" in reports(permits, second, "Superseded")
+    pass_time(manager, minutes=5)
+    ends(permits, first)
+    assert "RevocationIncomplete" not in [each["reason"] for each in stage.read(first)["status"]["transitions"]]
+    assert (replicas(permits), stage.read(web(permits))["spec"]["minReadySeconds"]) == (0, 7)
+    expire(permits, second)
+    assert (replicas(permits), stage.read(web(permits))["spec"].get("minReadySeconds")) == (0, None)
+
+
+@pytest.mark.e2e
+def test_a_follow_up_without_force_leaves_a_superseded_field_alone(permits):
+    permits.stage.api.apply(quota(permits.home, pods="10"), manager="helm").expect(201)
+    manager = permits.stage.manager(permits=True, patience=0)
+    template = offer(permits, quota(services="30"), protect=False, force=False)
+    second = follow_up(permits, template, given(permits, template))
+    permits.stage.api.merge_patch(quota(permits.home), {"spec": {"hard": {"services": "4"}}}).expect(200)
+    pass_time(manager, minutes=56)
+    reports(permits, second, "Superseded")
+    assert limits(permits) == {"pods": "10", "services": "4"}
 
 
 @pytest.mark.e2e
