@@ -275,6 +275,8 @@ class Active(_Wide):
     """The real end of the access, as in the audit trail. It is set after the revocation."""
     first_from: Time | None = None
     """For a follow-up, the time at which the first of the extended permits started."""
+    extended_uid: str | None = None
+    """For a follow-up, the UID of the extended permit. If that permit is ended early, this one ends too."""
     added_grants: tuple[Grant, ...] = ()
     """The permissions that the permit has gained while it was Active, because a role was changed. They were not approved."""
     remains: Remains | None = None

@@ -1334,6 +1334,10 @@ spec:
                     description: For a follow-up, the time at which the first of the extended permits started.
                     type: string
                     format: date-time
+                  extendedUid:
+                    description: For a follow-up, the UID of the extended permit. If that permit is ended early, this one
+                      ends too.
+                    type: string
                   addedGrants:
                     description: The permissions that the permit has gained while it was Active, because a role was changed.
                       They were not approved.

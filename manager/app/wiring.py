@@ -77,7 +77,7 @@ class WiredController(Controller):
                 accounts=settings.accounts,
                 watch_accounts=lambda changed, listed: self.informers.accounts(changed, listed),
             )
-            reconcilers[PERMIT] = PermitReconciler(replace(permits, keep_for=settings.permit_keep_for), now)
+            reconcilers[PERMIT] = PermitReconciler(replace(permits, keep_for=settings.permit_keep_for), now, cache.find)
             self._roles.role_changed = templates.role_changed
             status_loops.append(templates)
             tasks += [partial(keeping_keys, permits.keyring), partial(expiring_records, cluster, elector, now)]

@@ -155,6 +155,10 @@ class Cache:
         """The permits of a namespace."""
         return self._parents_referring_to(("permits", namespace))
 
+    def follow_ups(self, permit: Parent) -> Iterator[Parent]:
+        """The permits that name this one in `spec.extends`."""
+        return self._parents_referring_to(("extends", permit.ref.key))
+
     def dependants(self, parent: Parent) -> Iterator[Parent]:
         """The parents that name this one in `dependsOn`."""
         return self._parents_referring_to(("dependsOn", parent.ref.key))
@@ -245,6 +249,8 @@ def _references(parent: Parent, intent: Intent | None) -> Iterator[Hashable]:
     if parent.traits.temporary:
         yield "template", *(text_at(parent.object, "spec", "template", field) for field in ("kind", "name"))
         yield "permits", parent.namespace
+        if extended := text_at(parent.object, "spec", "extends"):
+            yield "extends", key._replace(name=extended)
 
 
 def is_ready(parent: Parent) -> bool:

@@ -98,6 +98,7 @@ class Triggers:
         if visible_change(before, after):
             self.queue.add(after.uid)
             self._queue_awaiting(after)
+            self._queue_follow_ups(after)
         if before is not None:
             self._queue_overridden(exception_hooks_of(after).overridden_keys(before, after))
 
@@ -137,6 +138,7 @@ class Triggers:
         self.parent_or_template_changed(parent.ref.key)
         self._queue_dependents(parent)
         self._queue_awaiting(parent)
+        self._queue_follow_ups(parent)
         self._queue_next_parents(parent)
         self._queue_templates(self.cache.templates_of(parent))
 
@@ -153,6 +155,10 @@ class Triggers:
 
     def _queue_awaiting(self, next_owner: Parent) -> None:
         for other in self.cache.awaiting(next_owner):
+            self.queue.add(other.uid)
+
+    def _queue_follow_ups(self, permit: Parent) -> None:
+        for other in self.cache.follow_ups(permit):
             self.queue.add(other.uid)
 
     def _queue_dependents(self, parent: Parent) -> None:

@@ -24,7 +24,7 @@ until the next edit. `tests/policy/upgrade/test_boundary.py` lists the exception
 | 0.4.0 | renderings with fewer fields | `renderings` |
 | 0.4.0, 0.5.0 | lists of the fields that end with a permit, in place of their earlier values | `exceptions` |
 | 0.5.0, 0.6.0 | a second record of an exception, by the parent; no digests of the permit's values | `exceptions` |
-| up to 0.5.0 | follow-up permits without `firstUid` | `follow_ups` |
+| up to 0.5.0; up to 0.7.0 | follow-up permits without `firstUid`; without `extendedUid` | `follow_ups` |
 | up to 0.6.0 | a status without `addsSystemNamespaces`; no `kube-*` namespaces in `deployedNamespaces` | `parents` |
 | up to 0.6.0 | a status without `failures`, of a parent that waits for a dependency | `parents` |
 | up to 0.6.0 | generated roles without their own label, whose prune roles do not suffice alone | `roles` |

@@ -1,7 +1,7 @@
-"""Links the follow-up permits of release 0.5.0, which stored no `firstUid`."""
+"""Reads the follow-up permits of earlier releases, which stored no `firstUid` or no `extendedUid`."""
 
 from apis.kind import Parent
-from apis.meta import text_at
+from apis.meta import Manifest, text_at
 
 
 def are_linked_by_name(permit: Parent, other: Parent) -> bool:
@@ -16,3 +16,8 @@ def _follows(permit: Parent, other: Parent) -> bool:
         return False
     is_sibling = (name, start) == tuple(text_at(other.status, "request", field) for field in ("extends", "startTime"))
     return is_sibling or (name, start) == (other.name, text_at(other.status, "active", "until"))
+
+
+def has_started_unlinked(status: Manifest) -> bool:
+    """A follow-up that release 0.7.0 has started outlasts an early end of its permit, or the upgrade would delete its data."""
+    return bool(status.get("active")) and "extendedUid" not in status["active"]

@@ -13,7 +13,7 @@ from datetime import datetime
 
 from apis.copyhold.permitstatus import Phase
 from apis.kind import Parent
-from apis.meta import FINALIZER, Manifest
+from apis.meta import FINALIZER, Key, Manifest
 from apis.problems import Problem, Stale, Unavailable
 from apis.reasons import Reason
 from apis.values import value_class
@@ -41,8 +41,9 @@ from policy.permits.approval.template_edits import is_edited
 from policy.permits.audit.trail import append, end_entry, head
 from policy.permits.phases import annotation, manager_steps
 from policy.permits.phases.conditions import CLOSING, KEPT_DENIAL, with_ready
+from policy.permits.phases.extension import ends_with, extended_name
 from policy.permits.phases.restore import is_copy
-from policy.permits.phases.schedule import Action, Due, due, ending, phase_of, with_active
+from policy.permits.phases.schedule import Action, Due, due, ending, holds, phase_of, with_active
 from policy.permits.phases.transition import StatusChange, Transition
 from policy.permits.phases.waiting import while_waiting
 from policy.permits.reasons import TransitionReason
@@ -77,6 +78,7 @@ class PermitReconciler:
 
     permits: Permits
     now: Callable[[], datetime]
+    find: Callable[[Key], Parent | None]  # in the cache
 
     async def reconcile(self, ctx: ReconcileContext, state: ParentState, _units: frozenset[str] | None) -> Result:
         """A permit is always reconciled as a whole."""
@@ -84,6 +86,10 @@ class PermitReconciler:
 
     def urgent(self, parent: Parent) -> bool:
         """Revoking access must not wait for other reconciles."""
+        if holds(parent.status) and (name := extended_name(parent.status)):
+            extended = self.find(parent.ref.key._replace(name=name))
+            if ends_with(parent.status, None if extended is None else extended.object, self.now()):
+                return True
         return ending(parent.object, self.now())
 
     async def inventory_lost(self, parent: Parent) -> bool:
@@ -170,10 +176,19 @@ class _Reconcile:
         if found.action in (Action.RETAIN, Action.DELETE) and is_open(self.status):
             return await self._close()
         try:
+            if found.action is not Action.EXPIRE and await self._ends_with_extended():
+                found = Due(Action.EXPIRE, None, TransitionReason.EXTENDED_PERMIT_ENDED)
             return await _ACTIONS[found.action](self, found, now)
         except Unavailable as problem:
             await self._report_blocked(problem)
             raise
+
+    async def _ends_with_extended(self) -> bool:
+        """Reads the extended permit live, because the end deletes the data of the follow-up."""
+        if not (name := extended_name(self.status)):
+            return False
+        extended = await self.ctx.cluster.get(await self._resource(), self.state.parent.namespace, name)
+        return ends_with(self.status, extended, self.ctx.clock.now())
 
     async def _report_blocked(self, problem: Unavailable) -> None:
         """Report in the status why the permit is blocked, unless the problem lasts only a few attempts."""

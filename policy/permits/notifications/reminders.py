@@ -19,7 +19,7 @@ from policy.kube.timestamps import LATEST, format_time, later, parse_time
 from policy.permits.notifications.notification import WHILE_ACTIVE, Event, Notification
 from policy.permits.notifications.subscription import Subscription
 from policy.permits.notifications.summary import summarize
-from policy.permits.phases.extension import ended_early
+from policy.permits.phases.extension import ends_with
 from policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED, deadline
 from policy.permits.reasons import TransitionReason
 
@@ -71,7 +71,7 @@ def due_reminder(permit: Manifest, others: Iterable[Manifest], subscription: Sub
     elif ready.get("status") == "False" and ready["reason"] != Reason.PROGRESSING:
         event, due = Event.BLOCKED, later(parse_time(ready["lastTransitionTime"]), BLOCKED_AFTER)
     else:
-        event, due = Event.REMINDER, _review_reminder_time(permit, anchor, others, subscription.delays.get(Event.REMINDER), now)
+        event, due = Event.REMINDER, _review_reminder_time(permit, anchor, subscription.delays.get(Event.REMINDER), now)
     return Reminder(event, anchor, due) if event in subscription.events and due is not None and due <= now else None
 
 
@@ -82,7 +82,7 @@ def continued_by(permit: Manifest, others: Iterable[Manifest], now: datetime) ->
         status = other.get("status") or {}
         request = status.get("request") or {}
         follows = (request.get("extends"), request.get("startTime")) == link and not other["metadata"].get("deletionTimestamp")
-        if follows and status.get("phase") in GIVING and (status.get("active") or not ended_early(request, permit, now)):
+        if follows and status.get("phase") in GIVING and not ends_with(status, permit, now):
             return str(other["metadata"]["name"])
     return None
 
@@ -98,16 +98,9 @@ def _expiry_warning_time(permit: Manifest, others: Iterable[Manifest], delay: fl
     return due if start < due <= now < until and not continued_by(permit, others, now) else None
 
 
-def _review_reminder_time(
-    permit: Manifest, anchor: Manifest, others: Iterable[Manifest], delay: float | None, now: datetime
-) -> datetime | None:
+def _review_reminder_time(permit: Manifest, anchor: Manifest, delay: float | None, now: datetime) -> datetime | None:
     if delay is None or anchor["type"] not in UNDECIDED or now >= (deadline(permit) or LATEST):
         return None
-    request = permit["status"]["request"]
-    if name := request.get("extends"):
-        extended = next((other for other in _same_namespace(permit, others) if other["metadata"]["name"] == name), None)
-        if ended_early(request, extended, now):
-            return None
     return later(parse_time(anchor["timestamp"]), delay)
 
 

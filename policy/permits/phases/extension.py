@@ -13,6 +13,7 @@ from policy.permits.approval.actors import requester_of, same
 from policy.permits.audit.trail import end_entry
 from policy.permits.errors import Refused
 from policy.plan.messages.failures import some
+from policy.upgrade.follow_ups import has_started_unlinked
 
 OVERLAP = timedelta(minutes=5)
 """How long before its start a follow-up is activated. A restart of the controller in that time causes no gap."""
@@ -88,6 +89,21 @@ def data_deadline(request: Manifest, data: Sequence[Key]) -> str:
 def ended_early(request: Manifest, extended: Manifest | None, now: datetime) -> bool:
     """Whether the extended permit was ended before its time. The follow-up must then not bring the access back."""
     status = (extended or {}).get("status") or {}
+    if status.get("phase") == Phase.EXPIRED:
+        return bool(end_entry(status).get("timestamp", "") < request["startTime"])
     running = status.get("phase") == Phase.ACTIVE and (status.get("active") or {}).get("until") == request["startTime"]
-    cut_short = status.get("phase") == Phase.EXPIRED and end_entry(status).get("timestamp", "") < request["startTime"]
-    return cut_short or (not running and now < parse_time(request["startTime"]) - _CLOCK_TOLERANCE)
+    return not running and now < parse_time(request["startTime"]) - _CLOCK_TOLERANCE
+
+
+def extended_name(status: Manifest) -> str:
+    """The name of the permit whose early end also ends this one. Empty if there is none, or if this one has ended."""
+    if status.get("phase") in (Phase.EXPIRED, Phase.DENIED) or has_started_unlinked(status):
+        return ""
+    return text_at(status, "request", "extends")
+
+
+def ends_with(status: Manifest, extended: Manifest | None, now: datetime) -> bool:
+    """Whether a follow-up must end now. `extended` is the permit that `extended_name` names, which may be a later one."""
+    if text_at(status, "active", "extendedUid") not in ("", text_at(extended or {}, "metadata", "uid")):
+        extended = None
+    return bool(extended_name(status)) and ended_early(status["request"], extended, now)

@@ -19,7 +19,7 @@
 | Approved | Requested | controller | the approvals do not satisfy the present template | ApprovalRulesChanged |
 | Approved | Expired | controller | the approvals are too old | ApprovalLapsed |
 | Approved, Active | Expired | controller | `until` is reached | ExpiredBySystem |
-| Approved | Expired | controller | the permit that it extends was ended early | ExtendedPermitEnded |
+| any after Created but Denied | Expired | controller | the permit that it extends was ended early | ExtendedPermitEnded |
 | Created | Expired | controller | it is a copy of an earlier permit | Restored |
 | Created, Requested, Pending | Expired | controller | the permit is deleted | Withdrawn |
 | Approved, Active, Failed, Retrying | Expired | controller | the permit is deleted | Deleted |

@@ -105,8 +105,9 @@ def titles(objects: Iterable[Manifest]) -> list[str]:
 
 def continuing(status: Manifest, extended: Manifest | None) -> Manifest:
     """The status of a follow-up that has just begun. Its search also covers the time of the extended permit."""
-    start = _start((extended or {}).get("status") or {})
-    return with_active(status, {"firstFrom": format_time(start)}) if start and active_of(status) else status
+    if extended is None or not active_of(status) or not (start := _start(extended.get("status") or {})):
+        return status
+    return with_active(status, {"firstFrom": format_time(start), "extendedUid": extended["metadata"]["uid"]})
 
 
 def _start(status: Manifest) -> datetime | None:

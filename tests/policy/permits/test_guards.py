@@ -12,7 +12,7 @@ from policy.permits.approval.approvals import met, recheck
 from policy.permits.audit.trail import seal_text
 from policy.permits.errors import Refused
 from policy.permits.permissions.grantees import is_grantee
-from policy.permits.phases.extension import ended_early, start_of
+from policy.permits.phases.extension import ended_early, ends_with, start_of
 from policy.permits.phases.lifecycle import apply_request, begin, expire
 from policy.permits.phases.restore import arrives_as_copy, is_copy
 from policy.permits.phases.snapshot import Snapshot
@@ -240,9 +240,26 @@ def test_a_follow_up_lasts_for_its_duration_from_the_end_of_the_extended_permit(
         (permit(active()), 30, False),
         (permit(in_phase(Phase.EXPIRED)), 40, True),
         (permit({"phase": "Expired", "transitions": [{"type": "Expired", "timestamp": END}]}), 40, False),
+        (permit({"phase": "Expired", "transitions": [{"type": "Expired", "timestamp": END}]}), 34, False),
         (None, 30, True),
         (None, 35, False),
     ],
 )
 def test_an_early_end_of_the_extended_permit_is_noticed(extended: Manifest | None, minutes: int, expected: bool) -> None:
     assert ended_early({"startTime": END}, extended, at(minutes)) is expected
+
+
+@pytest.mark.parametrize(
+    ("status", "expected"),
+    [
+        ({"phase": "Requested"}, True),
+        ({"phase": "Failed"}, True),
+        ({"phase": "Denied"}, False),
+        ({"phase": "Active", "active": {"extendedUid": permit()["metadata"]["uid"]}}, True),
+        ({"phase": "Active", "active": {"extendedUid": "an earlier permit with that name"}}, False),
+        pytest.param({"phase": "Active", "active": {"firstFrom": END}}, False, id="started by release 0.7.0"),
+    ],
+)
+def test_a_follow_up_ends_with_its_permit(status: Manifest, expected: bool) -> None:
+    follow_up = status | {"request": {"extends": "incident", "startTime": END}}
+    assert ends_with(follow_up, permit(in_phase(Phase.EXPIRED)), at(40)) is expected

@@ -53,7 +53,6 @@ CASES = {
     "denied": (Life().requested().ask("Denied", BOB).permit, 11, None),
     "withdrawn": (deleted(Life().requested().permit), 11, None),
     "after the deadline": (with_request(Life().requested(), approvals={"deadline": "11m"}), 11, None),
-    "follow-up of an ended permit": (follow_up(Life().requested()), 11, None),
     "not approvable": (not_ready(Life().requested(), "NotApprovable"), 11, "blocked"),
     "not rendered": (not_ready(Life().created(), "TemplateRenderingFailed"), 2, "blocked"),
     "not rendered for a moment": (not_ready(Life().created(), "TemplateRenderingFailed"), 0.5, None),

@@ -202,15 +202,3 @@ def test_a_user_of_one_namespace_sees_the_templates_that_are_offered_there(team:
     assert list(found) == [local["metadata"]["name"], offered["metadata"]["name"]]
     assert set(found[offered["metadata"]["name"]]) == {"paramSchema", "maxDuration", "approvals"}
     team.as_(team.alice).create(query).expect(422)
-
-
-@pytest.mark.e2e
-def test_a_follow_up_does_not_bring_back_access_that_was_ended_early(team: Permits) -> None:
-    manager = team.stage.manager(permits=True)
-    template = team.template(approvals={"auto": True}, defaultDuration="1h", keepFor="1d")
-    first = team.asked(template, "Active")
-    second = team.asked(template, "Approved", extends=first["metadata"]["name"])
-    assert second["spec"]["startTime"] == first["status"]["active"]["until"]
-    team.patch(first, phase="Expired").expect(200)
-    pass_time(manager, minutes=56)
-    assert last(team.reaches(second, "Expired")) == ("ExtendedPermitEnded", "copyhold")
