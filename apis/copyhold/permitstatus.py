@@ -253,6 +253,17 @@ class RemainingObject(_Wide):
     """`Created` or `Changed`."""
 
 
+class SearchRetry(_Wide):
+    """The lists of the search that have failed, and that Copyhold repeats for an hour."""
+
+    since: Time
+    """The time of the first search after the revocation. Objects that were created later do not count."""
+    next: Time
+    """The time of the next attempt."""
+    lists: tuple[str, ...]
+    """The lists that are repeated."""
+
+
 class Remains(_Wide):
     """The result of the search for access that outlives the permit."""
 
@@ -262,6 +273,8 @@ class Remains(_Wide):
     """The first 50 objects. Copyhold deletes none of them."""
     unchecked: tuple[str, ...] = ()
     """The first 50 lists that failed, each with its cause. If there are any, the search is incomplete."""
+    retry: SearchRetry | None = None
+    """Present until the search is complete, or Copyhold stops repeating it."""
 
 
 class Active(_Wide):

@@ -43,13 +43,13 @@ from policy.permits.phases import annotation, manager_steps
 from policy.permits.phases.conditions import CLOSING, KEPT_DENIAL, with_ready
 from policy.permits.phases.extension import ends_with, extended_name
 from policy.permits.phases.restore import is_copy
-from policy.permits.phases.schedule import Action, Due, due, ending, holds, phase_of, with_active
+from policy.permits.phases.schedule import Action, Due, active_of, due, ending, holds, phase_of
 from policy.permits.phases.transition import StatusChange, Transition
 from policy.permits.phases.waiting import while_waiting
 from policy.permits.reasons import TransitionReason
 from policy.permits.revocation.outcome import is_open, last_entry, overdue_entry, with_findings
 from policy.permits.revocation.records import record_of, with_failure
-from policy.permits.revocation.remains import needs_search
+from policy.permits.revocation.remains import needs_search, retry_of, with_search
 from policy.tenancy import Tenancy, terminating
 from policy.upgrade.permits import is_kept_denial
 
@@ -174,7 +174,7 @@ class _Reconcile:
         if phase_of(self.status) is Phase.EXPIRED:
             self.state.set_sources(())
         if found.action in (Action.RETAIN, Action.DELETE) and is_open(self.status):
-            return await self._close()
+            return await self._close(now, last=parent.deleting and found.action is Action.DELETE)
         try:
             if found.action is not Action.EXPIRE and await self._ends_with_extended():
                 found = Due(Action.EXPIRE, None, TransitionReason.EXTENDED_PERMIT_ENDED)
@@ -322,19 +322,28 @@ class _Reconcile:
             return overdue
         token = URGENT.set(False)
         try:
-            return with_findings(overdue, await search(self.ctx.cluster, self.permit))
+            objects, _ = await search(self.ctx.cluster, self.permit)
+            return with_findings(overdue, objects)
         finally:
             URGENT.reset(token)
 
-    async def _close(self) -> bool:
-        """Record what remains after the revocation. The search must not take a worker or a connection from other revocations."""
+    async def _close(self, now: datetime, *, last: bool) -> bool:
+        """Record what remains after the revocation. The search must not take a worker or a connection from other revocations.
+
+        With `last`, a failed list is not repeated, because that would delay the deletion of the permit or its namespace.
+        """
+        if (retry := retry_of(self.status)) and not last and now < (at := parse_time(retry["next"])):
+            return await self._wait(Due(Action.RETAIN, at), now)
         if URGENT.get():
             self.result.requeue_after(WHOLE, HANDOVER_DELAY)
             return False
         status = self.status
+        reported = (active_of(status).get("remains") or {}).get("count", 0)
         if needs_search(status):
-            status = with_active(status, {"remains": await search(self.ctx.cluster, self.permit)})
-        await self._write(manager_steps.retain(status, self.ctx.clock.now()), await self._if_verified(last_entry(status)))
+            objects, failed = await search(self.ctx.cluster, self.permit)
+            status = with_search(status, objects, failed, self.ctx.clock.now(), last=last)
+        entry = await self._if_verified(last_entry(status, reported))
+        await self._write(manager_steps.retain(status, self.ctx.clock.now()), entry)
         return True
 
     async def _if_verified(self, step: Transition | None) -> Transition | None:

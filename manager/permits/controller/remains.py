@@ -7,17 +7,17 @@ from apis.meta import Manifest
 from apis.problems import Problem
 from manager.common.pacing import paced
 from manager.kube.interfaces import ClusterReader
-from policy.permits.revocation.remains import Query, queries, remaining, search_result
+from policy.permits.revocation.remains import Query, due_queries, remaining
 
 SEARCH_SECONDS = 10.0
-"""The time limit of a whole search. The message about the end waits for it."""
+"""The time limit of one attempt. The message about the end waits for the first one."""
 
 _CONCURRENT_LISTS = 3
 
 
-async def search(reader: ClusterReader, permit: Manifest) -> Manifest:
-    """The value of `status.active.remains`. A list that fails or takes too long is reported in it."""
-    found: dict[Query, list[Manifest]] = {query: [] for query in queries(permit)}
+async def search(reader: ClusterReader, permit: Manifest) -> tuple[list[Manifest], dict[Query, str]]:
+    """The objects that the due lists show, and the cause for each list that fails or takes too long."""
+    found: dict[Query, list[Manifest]] = {query: [] for query in due_queries(permit)}
     unchecked = dict.fromkeys(found, "no response in time")
     waiting = iter(found)
 
@@ -34,8 +34,7 @@ async def search(reader: ClusterReader, permit: Manifest) -> Manifest:
         async with asyncio.timeout(SEARCH_SECONDS), asyncio.TaskGroup() as tasks:
             for _ in range(_CONCURRENT_LISTS):
                 tasks.create_task(work())
-    objects = [entry for entries in found.values() for entry in entries]
-    return search_result(objects, [f"{query} ({why})" for query, why in unchecked.items()])
+    return [entry for entries in found.values() for entry in entries], unchecked
 
 
 async def _list(reader: ClusterReader, status: Manifest, query: Query) -> list[Manifest]:

@@ -139,6 +139,8 @@ def _finding(message: Notification) -> Iterator[Line]:
         yield ("Only the end is verified. A replaced or unknown key signed the request and its approvals.",)
     if message.event in WHILE_ACTIVE.values() or message.data.get("outcome"):
         yield "Finding: ", Quote((message.data.get("outcome") or message.data["transition"])["message"], _FINDING_BYTES)
+    if (remains := message.data.get("remains") or {}).get("retry"):
+        yield "The search for remaining access continues for ", *listed(remains["unchecked"], 400)
 
 
 def _purpose(data: Manifest) -> Iterator[Line]:

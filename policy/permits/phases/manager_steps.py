@@ -20,6 +20,7 @@ from policy.permits.phases.snapshot import Snapshot
 from policy.permits.phases.transition import Transition
 from policy.permits.reasons import TransitionReason
 from policy.permits.revocation.sessions import session_warning
+from policy.permits.revocation.untraceable import untraceable_note
 from policy.upgrade.permits import is_kept_denial
 
 AFTER_A_FIX = "after a fix in the cluster, run `copyhold permit retry`; after a fix of the template, request a new permit"
@@ -162,6 +163,8 @@ def retain(status: Manifest, now: datetime) -> Manifest:
             message += ", but access may remain: see status.active.remains"
         if session_warning(status):
             message += "; open sessions continue until you delete their Pods"
+        if note := untraceable_note(status):
+            message += f"; {note}"
         return with_ready(_with_end(status), now, value, reason, message)
     kept = kept_until(status)
     return status if kept is None else status | {"keepUntil": format_time(kept)}

@@ -1,6 +1,6 @@
 """The entries that follow the end of a permit in its audit trail, if the access has not simply ended.
 
-They have the phase Expired and no new field, so earlier releases verify them. A permit gets at most two.
+They have the phase Expired and no new field, so earlier releases verify them.
 """
 
 from datetime import datetime, timedelta
@@ -14,7 +14,7 @@ from policy.permits.notifications.summary import joined, shorten
 from policy.permits.phases.schedule import active_of, holds
 from policy.permits.phases.transition import Transition
 from policy.permits.reasons import OUTCOMES, TransitionReason
-from policy.permits.revocation.remains import needs_search, titles
+from policy.permits.revocation.remains import MAX_LISTED, needs_search, retry_of, titles
 
 REVOCATION_GRACE = timedelta(seconds=10)
 """How long a revocation may take before it is recorded as incomplete."""
@@ -22,11 +22,12 @@ REVOCATION_GRACE = timedelta(seconds=10)
 
 def is_open(status: Manifest) -> bool:
     """Whether a search or a last entry is due after the revocation."""
-    return _is_ending(status) and (_last(status).get("reason") == TransitionReason.REVOCATION_INCOMPLETE or needs_search(status))
+    was_overdue = _last(status).get("reason") == TransitionReason.REVOCATION_INCOMPLETE
+    return bool(retry_of(status)) or (_is_ending(status) and (was_overdue or needs_search(status)))
 
 
 def announceable(status: Manifest) -> int:
-    """The number of transitions that can be announced. The end waits until its outcome is known."""
+    """The number of transitions that can be announced. The end waits for the revocation and the first attempt of the search."""
     count = len(status.get("transitions") or ())
     waits = _is_ending(status) and _lacks_outcome(status) and (holds(status) or needs_search(status))
     return count - 1 if waits else count
@@ -39,26 +40,27 @@ def overdue_entry(status: Manifest, targets: str, now: datetime) -> Transition |
     return _entry(TransitionReason.REVOCATION_INCOMPLETE, f"these targets are not revoked yet: {shorten(targets, 1500, str)}")
 
 
-def with_findings(overdue: Transition, remains: Manifest) -> Transition:
+def with_findings(overdue: Transition, objects: list[Manifest]) -> Transition:
     """The entry of a stuck revocation, with the objects that a first search has found. A holder can keep a volume for ever."""
-    if not remains.get("objects"):
+    if not objects:
         return overdue
-    names = joined(titles(remains["objects"]), 600, remains["count"])
+    names = joined(titles(objects[:MAX_LISTED]), 600, len(objects))
     message = f"{shorten(overdue.message, 900, str)}; also check these objects, which were written during the permit: {names}"
     return _entry(TransitionReason.REVOCATION_INCOMPLETE, message)
 
 
-def last_entry(status: Manifest) -> Transition | None:
-    """The entry after the revocation and the search. None if there is nothing to add to the end."""
+def last_entry(status: Manifest, reported: int = 0) -> Transition | None:
+    """The entry after the revocation and an attempt of the search, or None. Earlier attempts have `reported` some objects."""
     remains = active_of(status).get("remains") or {}
+    has_new_objects = remains.get("count", 0) > reported
     parts = []
-    if remains.get("objects"):
+    if has_new_objects:
         names = joined(titles(remains["objects"]), 1200, remains["count"])
         parts.append(f"check these objects, which any user may have written during the permit: {names}")
-    if remains.get("unchecked"):
+    if remains.get("unchecked") and not retry_of(status):
         parts.append(f"the search for remaining access is incomplete, so check these: {joined(remains['unchecked'], 400)}")
     if parts:
-        reason = TransitionReason.ACCESS_MAY_REMAIN if remains.get("objects") else TransitionReason.SEARCH_INCOMPLETE
+        reason = TransitionReason.ACCESS_MAY_REMAIN if has_new_objects else TransitionReason.SEARCH_INCOMPLETE
         return _entry(reason, "; ".join(parts))
     if _last(status).get("reason") == TransitionReason.REVOCATION_INCOMPLETE:
         return _entry(TransitionReason.REVOCATION_COMPLETED, "all targets are revoked now")

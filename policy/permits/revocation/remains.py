@@ -3,7 +3,7 @@
 Metadata shows when an object was written, and not by which user. An object therefore counts if it is from the permit's time.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
@@ -20,6 +20,11 @@ from policy.ssa.permit_marks import permit_marks
 
 MAX_LISTED = 50
 """The maximum length of each list in `status.active.remains`."""
+
+RETRY_PERIOD = timedelta(hours=1)
+"""How long after the revocation a list that has failed is repeated."""
+
+_SHORTEST_PAUSE, _LONGEST_PAUSE = timedelta(seconds=5), timedelta(minutes=5)
 
 _CLOCK_TOLERANCE = timedelta(seconds=2)  # the start is the controller's estimate of the API server's time
 
@@ -50,11 +55,25 @@ _CLUSTER_SCOPED = (
     Query(GROUP, "GlobalTenantResource"),
     Query(RBAC, "ClusterRole"),
 )
+_KINDS = tuple(query.kind for query in (*_CLUSTER_SCOPED, *_NAMESPACED))
+"""The order of the findings. Many roles must not hide a binding."""
 
 
 def needs_search(status: Manifest) -> bool:
     """Whether the permit has granted permissions from which lasting access can result."""
     return bool(active_of(status) and _start(status) and _powerful_grants(status))
+
+
+def retry_of(status: Manifest) -> Manifest:
+    """`status.active.remains.retry`, which is empty unless failed lists are being repeated."""
+    return (active_of(status).get("remains") or {}).get("retry") or {}
+
+
+def due_queries(permit: Manifest) -> list[Query]:
+    """The lists that are due. One that has succeeded is not repeated, because it would also show later changes."""
+    retry = retry_of(permit["status"])
+    failed = frozenset(retry.get("lists") or ())
+    return [query for query in queries(permit) if not retry or str(query) in failed]
 
 
 def queries(permit: Manifest) -> list[Query]:
@@ -74,10 +93,13 @@ def remaining(status: Manifest, query: Query, metadata: Manifest) -> Manifest | 
     start = _start(status)
     if start is None or _is_own_template(status, metadata) or any(permit.created for permit in permit_marks(key, metadata)):
         return None
-    since = start - _CLOCK_TOLERANCE
+    since, created = start - _CLOCK_TOLERANCE, parse_time(metadata["creationTimestamp"])
+    # A later change still counts: its time replaces that of an earlier change by the same client.
+    if (retry := retry_of(status)) and created > parse_time(retry["since"]) + _CLOCK_TOLERANCE:
+        return None
     entry = {"kind": key.kind, "name": key.name} | ({"namespace": key.namespace} if key.namespace else {})
     parents = [origin for origin in origins(metadata) if origin.is_about(key) and _is_accounted_for(origin)]
-    if parse_time(metadata["creationTimestamp"]) >= since and not any(origin.created for origin in parents):
+    if created >= since and not any(origin.created for origin in parents):
         return entry | {"change": "Created"}
     if query.kind == _TOKENS.kind:  # Kubernetes labels a token Secret when it is used
         return None
@@ -96,6 +118,20 @@ def search_result(objects: list[Manifest], unchecked: list[str]) -> Manifest:
     """The value of `status.active.remains`."""
     lists = {"objects": objects[:MAX_LISTED], "unchecked": unchecked[:MAX_LISTED]}
     return {"count": len(objects)} | {field: value for field, value in lists.items() if value}
+
+
+def with_search(status: Manifest, objects: list[Manifest], failed: Mapping[Query, str], now: datetime, *, last: bool) -> Manifest:
+    """The status after one attempt of the search. `failed` has the cause for each list, and `last` rules out another attempt."""
+    before = active_of(status).get("remains") or {}
+    found = sorted([*before.get("objects", ()), *objects], key=lambda each: _KINDS.index(each["kind"]))
+    remains = search_result(found, [f"{query} ({cause})" for query, cause in failed.items()])
+    remains["count"] = before.get("count", 0) + len(objects)
+    since = parse_time(retry_of(status).get("since") or format_time(now))
+    if failed and not last and now < since + RETRY_PERIOD:
+        pause = min(max(now - since, _SHORTEST_PAUSE), _LONGEST_PAUSE)
+        due = min(now + pause, since + RETRY_PERIOD)
+        remains["retry"] = {"since": format_time(since), "next": format_time(due), "lists": list(map(str, failed))}
+    return with_active(status, {"remains": remains})
 
 
 def titles(objects: Iterable[Manifest]) -> list[str]:

@@ -5,11 +5,12 @@ from datetime import timedelta
 import pytest
 
 from apis.meta import Manifest
+from policy.kube.timestamps import format_time, parse_time
 from policy.permits.phases.extension import ended_early
 from policy.permits.phases.manager_steps import retain
 from policy.permits.phases.schedule import with_active
 from policy.permits.revocation.outcome import announceable, is_open, last_entry
-from policy.permits.revocation.remains import Query, queries, remaining, search_result
+from policy.permits.revocation.remains import Query, due_queries, queries, remaining, retry_of, search_result, with_search
 from tests.manager.permits.lifecycle import BOB, GRANT, Life
 
 OLD, NEW = "2026-03-01T11:00:00Z", "2026-03-01T12:10:00Z"
@@ -70,3 +71,35 @@ def test_a_late_entry_about_many_objects_is_short_and_does_not_move_the_end() ->
     assert life.status["transitions"][-1]["message"].endswith(" and 996 more")
     assert life.found() == []
     assert ended_early({"startTime": status["active"]["until"]}, life.permit, life.now)
+
+
+def test_failed_lists_are_repeated_for_an_hour_before_the_search_counts_as_incomplete() -> None:
+    life = ended()
+    failed = {queries(life.permit)[0]: "Unavailable"}
+    status, now, entries = life.status, life.now, []
+    while is_open(status):
+        status = with_search(status, [], failed, now, last=False)
+        assert announceable(status) == len(status["transitions"])
+        entries.append((now - life.now, entry.reason if (entry := last_entry(status)) else None))
+        now = parse_time(retry_of(status).get("next") or format_time(now))
+    assert len(entries) < 25
+    assert [each for each in entries if each[1]] == [(timedelta(hours=1), "SearchIncomplete")]
+
+
+def test_a_repeated_search_adds_only_what_the_failed_lists_show_from_the_time_of_the_permit() -> None:
+    life = ended()
+    bindings, role = queries(life.permit)[0], {"kind": "Role", "name": "first", "change": "Created"}
+    status = with_search(life.status, [role], {bindings: "Unavailable"}, life.now, last=False)
+    assert due_queries(life.permit | {"status": status}) == [bindings]
+    assert (last_entry(status) is None, last_entry(status, reported=1) is None) == (False, True)
+
+    times = {"during": life.now, "after": life.now + timedelta(minutes=1)}
+    listed = [{"name": name, "uid": name, "creationTimestamp": format_time(time)} for name, time in times.items()]
+    found = [entry for metadata in listed if (entry := remaining(status, bindings, metadata))]
+    remains = with_search(status, found, {}, times["after"], last=False)["active"]["remains"]
+    assert remains == {"count": 2, "objects": [{"kind": "RoleBinding", "name": "during", "change": "Created"}, role]}
+
+
+def test_the_last_attempt_is_not_repeated() -> None:
+    life = ended()
+    assert not is_open(with_search(life.status, [], {queries(life.permit)[0]: "Unavailable"}, life.now, last=True))

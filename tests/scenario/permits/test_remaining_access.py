@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from apis.copyhold.resourcepermit import TRANSITION
-from apis.problems import Forbidden
+from apis.problems import Forbidden, Unavailable
 from manager.cli.permit.describe import whole
 from manager.controller import controller as controller_module
 from manager.controller import workers
@@ -115,10 +115,37 @@ def test_an_incomplete_search_is_recorded(permits: Permits, monkeypatch: pytest.
     if fault is hang:
         monkeypatch.setattr(remains, "SEARCH_SECONDS", 0.5)
     failing_search(permits, fault)
-    ended = expire(permits, grant(permits, "admin", keepFor="1h")[0])
+    permit = expire(permits, grant(permits, "admin", keepFor="1d")[0])
+    pass_time(permits.stage.managers[-1], hours=1)
+    ended = permits.stage.becomes(permit, lambda live: "retry" not in live["status"]["active"]["remains"])
     assert f"Secrets in {permits.home} ({cause})" in ended["status"]["active"]["remains"]["unchecked"]
     assert "is incomplete" in ended["status"]["transitions"][-1]["message"]
     assert "access may remain" in said(ended)[1]
+
+
+def test_a_binding_is_named_although_the_api_server_was_busy_at_the_end(permits: Permits, chat: Receiver) -> None:
+    busy = False
+    manager = controller(permits, "chat")
+    manager.wrap = lambda cluster: Faulty(
+        cluster,
+        lambda call: fail(Unavailable("429")) if busy and call.verb == "list" and call.namespace == permits.home else None,
+    )
+    manager.start()
+    permit, _ = grant(permits, "admin", keepFor="1h")
+    permits.as_(permits.alice).create(role_binding("extra", permits.home, "admin", permits.alice)).expect(201)
+    busy = True
+    expire(permits, permit)
+    assert headlines(manager, chat, permit, 3)[2:] == [f"*Ended* by `{permits.bob}`"]
+    assert "The search for remaining access continues" in chat.accepted[-1].json["text"]
+
+    busy = False
+    pass_time(manager, minutes=5)
+    assert headlines(manager, chat, permit, 4)[3].startswith("*Revoked, but access may remain*")
+    ended = permits.stage.read(permit)
+    assert reasons(permits, ended) == ["ExpiredByUser", "AccessMayRemain"]
+    assert ended["status"]["active"]["remains"].keys() == {"count", "objects"}
+    assert "/extra (created)" in ended["status"]["transitions"][-1]["message"]
+    assert "cannot check whether the holder has created ServiceAccount tokens" in said(ended)[1]
 
 
 @pytest.mark.soak

@@ -1431,6 +1431,29 @@ spec:
                         type: array
                         items:
                           type: string
+                      retry:
+                        description: Present until the search is complete, or Copyhold stops repeating it.
+                        type: object
+                        required:
+                        - since
+                        - next
+                        - lists
+                        x-kubernetes-preserve-unknown-fields: true
+                        properties:
+                          since:
+                            description: The time of the first search after the revocation. Objects that were created later
+                              do not count.
+                            type: string
+                            format: date-time
+                          next:
+                            description: The time of the next attempt.
+                            type: string
+                            format: date-time
+                          lists:
+                            description: The lists that are repeated.
+                            type: array
+                            items:
+                              type: string
               keepUntil:
                 description: The time until which the ended permit is kept for auditing.
                 type: string
