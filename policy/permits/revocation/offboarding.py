@@ -9,7 +9,7 @@ from policy.permits.approval.iam import with_shared_uid
 from policy.permits.permissions.grantees import is_grantee
 from policy.permits.permissions.grants import ANYBODY
 from policy.permits.permissions.roles import BINDINGS, Binding, subject
-from policy.permits.phases.schedule import ENDED, active_of
+from policy.permits.phases.schedule import ENDED, active_of, with_active
 from policy.permits.revocation.remains import Query, needs_search, queries, remaining
 from policy.permits.templates.parameters import strings_in_params
 from policy.platforms import NO_PRESET, Preset
@@ -60,19 +60,24 @@ def binding_queries(permit: Manifest) -> list[Query]:
     is_complete = remains.get("count") == len(objects) and not remains.get("unchecked")
     if not needs_search(status) or (is_complete and not any(each["kind"] in BINDINGS for each in objects)):
         return []
-    return [query for query in queries(permit) if query.kind in BINDINGS]
+    return [query for query in queries(permit | {"status": _unsearched(status)}) if query.kind in BINDINGS]
 
 
 def outlives(user: str, status: Manifest, query: Query, live: Manifest) -> bool:
-    """Whether a binding names the user now, and was written during the permit."""
+    """Whether a binding names the user now, and was written since the start of the permit."""
     binding = Binding.of(live | {"apiVersion": f"{query.group}/v1", "kind": query.kind})  # a list omits both
     found = (active_of(status).get("remains") or {}).get("objects") or ()
     is_listed = (query.kind, binding.namespace, binding.name) in (
         (each["kind"], each.get("namespace", ""), each["name"]) for each in found
     )
     return subject({"kind": "User", "name": user}, "") in binding.subjects and (
-        is_listed or remaining(status, query, live["metadata"]) is not None
+        is_listed or remaining(_unsearched(status), query, live["metadata"]) is not None
     )
+
+
+def _unsearched(status: Manifest) -> Manifest:
+    """The controller repeats only its failed lists, and skips later objects. A user can have replaced a binding since then."""
+    return with_active(status, {"remains": {}})
 
 
 def _is_rendered(permit: Manifest) -> bool:

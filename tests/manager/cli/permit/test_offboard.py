@@ -33,6 +33,8 @@ from tests.support.permit.self_service import CAROL, named
 EXPIRE = ("expire", "--user", "alice")
 EXTRA = {"kind": "RoleBinding", "namespace": PLACE, "name": "extra", "change": "Created"}
 TOKEN = EXTRA | {"kind": "Secret", "name": "token"}
+LATE = "2026-03-01T12:30:00Z"
+RETRY = {"since": "2026-03-01T12:00:00Z", "next": LATE, "lists": [f"Secrets in {PLACE}"]}
 
 
 def granting(name: str, *subjects: str) -> Manifest:
@@ -169,6 +171,8 @@ def extra(user: str, created: str = "2026-03-01T12:00:00Z") -> Manifest:
         pytest.param({"count": 1, "objects": [EXTRA]}, [], 0, id="deleted"),
         pytest.param({"count": 51, "objects": [TOKEN]}, [extra("alice")], 1, id="beyond the listed objects"),
         pytest.param({"count": 0, "unchecked": ["RoleBindings"]}, [extra("alice")], 1, id="the search has failed"),
+        pytest.param({"count": 1, "objects": [EXTRA], "retry": RETRY}, [extra("alice")], 1, id="another list is repeated"),
+        pytest.param({"count": 1, "objects": [EXTRA | {"name": "x"}], "retry": RETRY}, [extra("alice", LATE)], 1, id="replaced"),
         pytest.param(None, [extra("alice")], 1, id="no search"),
         pytest.param(None, [extra("alice", "2026-01-01T00:00:00Z")], 0, id="older than the permit"),
     ],
