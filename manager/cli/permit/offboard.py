@@ -160,7 +160,7 @@ async def _lasting_bindings(connection: Session, user: str, ended: Sequence[Mani
         for live in listing.items:
             if during := [place_of(each) for each in permits if outlives(user, status_of(each), query, live)]:
                 key = Key("", query.kind, live["metadata"].get("namespace", ""), live["metadata"]["name"])
-                yield f"{key} still names {user}, and was written since the start of {some(during)}: remove {user} from it, or delete it"
+                yield f"{key} still names {user}, and was written since {some(during)} started: remove {user}, or delete it"
 
 
 def _remains(ended: Sequence[Manifest]) -> Iterator[str]:

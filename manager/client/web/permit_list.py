@@ -10,7 +10,7 @@ from apis.problems import Problem, Unavailable
 from manager.client.permits import client
 from manager.client.web.interning import derived
 from manager.client.web.page import Page
-from manager.client.web.review import is_too_long, never_starts, own_actor, refusal
+from manager.client.web.review import is_too_long, own_actor, refusal
 from manager.permits.status import awaits_review, grants_access, is_requester, phase_of
 from policy.permits.audit.report import holders_of
 from policy.permits.permissions.access import access_of
@@ -63,10 +63,7 @@ async def show(page: Page) -> web.Response:
         lists=lists,
         chosen=chosen,
         part=part,
-        rows=[
-            (each, await derived(each, access_of), await derived(each, holders_of), never_starts(each, permits, viewer.now()))
-            for each in part.shown
-        ],
+        rows=[(each, await derived(each, access_of), await derived(each, holders_of)) for each in part.shown],
         found=found,
         unchecked=bool(unknown),
         gaps=gaps,

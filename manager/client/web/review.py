@@ -1,7 +1,6 @@
 """The page of one permit, and its actions: approve, deny, end, retry and extend."""
 
 import asyncio
-from datetime import datetime
 from functools import partial
 
 from aiohttp import web
@@ -38,7 +37,6 @@ from policy.permits.exceptions.preview import NEEDS_CONTROLLER, lost_values, nee
 from policy.permits.permissions.access import access_of
 from policy.permits.permissions.overlap import overlap_warnings
 from policy.permits.permissions.roles import subject
-from policy.permits.phases.extension import ended_early
 from policy.permits.phases.schedule import ENDED, UNDECIDED
 from policy.permits.revocation.fail_safe import timer_note, without_timers
 from policy.permits.revocation.sessions import session_warning
@@ -122,7 +120,6 @@ async def show(page: Page, problem: Problem | None = None) -> web.Response:
         replaced=page.query("uid") not in ("", permit["metadata"]["uid"]),
         overlaps=[] if phase_of(permit) in ENDED else await _overlaps(viewer, permit, others),
         overlaps_unknown=neighbours.gap and phase_of(permit) not in ENDED,
-        never_starts=not neighbours.gap and never_starts(permit, neighbours.items, viewer.now()),
         access=await derived(permit, access_of),
         requester=requester,
         sessions=session_warning(status),
@@ -142,15 +139,6 @@ async def _overlaps(viewer: Viewer, permit: Manifest, others: list[Manifest]) ->
     version = " ".join(text_at(each, "metadata", "resourceVersion") for each in (permit, *others))
     load = partial(asyncio.to_thread, overlap_warnings, permit, others, viewer.now())
     return await viewer.cached((permit["metadata"]["uid"], "overlaps"), load, version=version)
-
-
-def never_starts(permit: Manifest, permits: list[Manifest], now: datetime) -> bool:
-    """Whether this is a follow-up to a permit that was ended early. `permits` must include all permits of its namespace."""
-    request = status_of(permit).get("request") or {}
-    if "extends" not in request or phase_of(permit) not in (*UNDECIDED, Phase.APPROVED):
-        return False
-    place = f"{permit['metadata']['namespace']}/{request['extends']}"
-    return ended_early(request, next((each for each in permits if place_of(each) == place), None), now)
 
 
 async def _shown(page: Page) -> tuple[Manifest, bool, bool]:

@@ -12,7 +12,7 @@ from policy.permits.revocation.sessions import OPEN_SESSIONS
 from tests.realserver.access import ORDINARY
 from tests.realserver.server import RealServer
 from tests.scenario.permits.actions import given, said
-from tests.support.api import eventually
+from tests.support.api import eventually, ref
 from tests.support.console import MARKUP, path_of, running, signed_in
 from tests.support.permit.audit_log import audited, stage, webhook
 from tests.support.permits import Permits, role_binding
@@ -83,3 +83,11 @@ def test_an_auditor_needs_two_commands(permits: Permits, audited: RealServer, ku
     for binding in (role_binding("kept", home, "admin", holder), requesting):  # the search includes the seconds before the start
         stage.api.delete(binding).expect(200)
     assert f"{holder} has no permit" in run(leaving, reviewer).stdout
+
+    stage.api.delete(ref("v1", "Namespace", home)).expect(200, 202)
+    stage.gone(permit, timeout=60)
+    report = json.loads(run("permit report -o json").stdout)
+    assert (report["permits"], report["gaps"]) == ([row], [])
+    assert "proved" in run(f"permit verify {row['name']}").stdout
+    with running(configs[auditor]) as console, signed_in(console.address) as client:
+        assert all(text in client.get(path_of(permit)).text for text in ("deleted with its namespace", "Signatures verified"))

@@ -49,9 +49,6 @@ def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start)
             "2h",
             "INC-7",
         ]
-        assert f"ResourcePermit {permits.home}/{name} is Active" in press(alice, shown, "end").text
-        permits.ended(permit)
-        assert "unless its template sets keepFor" in alice.get(shown.url).text
         later = press(alice, alice.get(path_of(follow_up)), "extend", duration="1h").url
         permits.stage.made.append(
             permits.reaches(ref(permit["apiVersion"], permit["kind"], later.path.split("/")[-1], permits.home), "Approved")
@@ -61,9 +58,12 @@ def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start)
         assert path_of(follow_up) in mine
         assert f"so this page shows only {permits.home}" in mine
         assert "You may not list GlobalTenantResources." in alice.get("/resources").text
-        press(alice, alice.get(path_of(follow_up)), "end")
-        eventually(lambda: "ended early" in alice.get(later).text)
-        assert re.findall("Starts|Will not start", alice.get("/permits?list=mine").text) == ["Will not start"]
+        press(alice, shown, "end")
+        permits.ended(permit)
+        assert "unless its template sets keepFor" in alice.get(shown.url).text
+        eventually(lambda: "Ended with the extended permit" in alice.get(later).text)
+        assert ("Starts" in alice.get(later).text, 'name="action"' in alice.get(later).text) == (False, False)
+        eventually(lambda: "Starts" not in alice.get("/permits?list=mine").text)
 
 
 @pytest.mark.soak
