@@ -57,7 +57,7 @@ spec:
 """,
     "PermitRecord": """\
 metadata:
-  name: 6f1c2a9e-3b7d-4c58-9a10-5e2d8f4b7c31  # Do not create PermitRecords. The controller writes them.
+  name: 6f1c2a9e-3b7d-4c58-9a10-5e2d8f4b7c31  # only the controller writes PermitRecords
 permit:
   apiVersion: copyhold.dev/v1alpha1
   kind: ResourcePermit

@@ -19,14 +19,13 @@ from policy.permits.audit.period import period_of
 from policy.permits.phases.schedule import kept_until
 
 KEEP_UNTIL = f"{GROUP}/keep-until"
-POOL = f"{GROUP}/record-pool"
 TENANT = f"{GROUP}/record-tenant"
 SIZE = f"{GROUP}/record-size"
 
 _MIB = 1024 * 1024
 TENANT_LIMIT = 32 * _MIB
-POOL_LIMIT = 256 * _MIB
-"""The bytes in one pool, of one tenant and of all tenants. No ResourceQuota counts a cluster-scoped object."""
+CLUSTER_LIMIT = 256 * _MIB
+"""The bytes of the limited records of one tenant, and of all tenants. No ResourceQuota counts a cluster-scoped object."""
 
 PATIENCE = timedelta(minutes=10)
 """How long a record that cannot be saved delays the deletion of its namespace."""
@@ -38,9 +37,8 @@ _METADATA = ("name", "namespace", "uid", "generation", "creationTimestamp", "del
 
 
 class Usage(NamedTuple):
-    """The size of one record, and the limits that it counts against."""
+    """The bytes that one record counts against the limits."""
 
-    pool: str
     tenant: str
     size: int
 
@@ -57,27 +55,28 @@ def record_of(permit: Parent, tenant: str, default_keep_for: str, now: datetime)
         "metadata": {field: value for field, value in permit.object["metadata"].items() if field in _METADATA},
         "status": permit.status | {"keepUntil": format_time(until), "conditions": conditions},
     }
-    # A tenant can make any number of requests and local permits. They must not displace the access that the platform granted.
-    pool = "granted" if not permit.is_local and period_of(permit.status).start else "other"
-    annotations = {KEEP_UNTIL: format_time(until), POOL: pool, TENANT: tenant, SIZE: str(len(canonical(copy)))}
+    annotations = {KEEP_UNTIL: format_time(until)}
+    # A tenant can make any number of requests and local permits. Access that the platform has granted is always recorded.
+    if permit.is_local or not period_of(permit.status).start:
+        annotations |= {TENANT: tenant, SIZE: str(len(canonical(copy)))}
     metadata = {"name": permit.uid, "labels": {NAMESPACE_LABEL: permit.namespace}, "annotations": annotations}
     return {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": metadata, "permit": copy}
 
 
 def usage_of(record: Manifest) -> Usage:
-    """What a record counts for. One that an administrator has written without the annotations counts for nothing."""
+    """What a record counts for. Without the annotations, it counts for nothing."""
     annotations = record["metadata"].get("annotations") or {}
     size = annotations.get(SIZE, "")
-    return Usage(annotations.get(POOL, ""), annotations.get(TENANT, ""), int(size) if size.isdecimal() else 0)
+    return Usage(annotations.get(TENANT, ""), int(size) if size.isdecimal() else 0)
 
 
 def exceeded_limit(new: Usage, stored: Collection[Usage]) -> str:
     """Why a record does not fit. Empty if it does."""
-    pool = [new, *(each for each in stored if each.pool == new.pool)]
-    if sum(each.size for each in pool if each.tenant == new.tenant) > TENANT_LIMIT:
+    limited = [new, *stored] if new.size else []
+    if sum(each.size for each in limited if each.tenant == new.tenant) > TENANT_LIMIT:
         return f"the PermitRecords of this tenant have reached their limit of {TENANT_LIMIT // _MIB} MiB"
-    if sum(each.size for each in pool) > POOL_LIMIT:
-        return f"the PermitRecords of the cluster have reached their limit of {POOL_LIMIT // _MIB} MiB"
+    if sum(each.size for each in limited) > CLUSTER_LIMIT:
+        return f"the PermitRecords of the cluster have reached their limit of {CLUSTER_LIMIT // _MIB} MiB"
     return ""
 
 

@@ -9,7 +9,7 @@ from apis.problems import Unavailable
 from policy.kube.timestamps import format_time
 from policy.permits.phases.manager_steps import expire
 from policy.permits.revocation.records import (
-    POOL_LIMIT,
+    CLUSTER_LIMIT,
     TENANT_LIMIT,
     Usage,
     exceeded_limit,
@@ -39,24 +39,23 @@ def test_a_permit_without_retention_gets_no_record(kind: str, default: str, hour
     assert record_of(retained(TemplateKind[kind], active(), hours), "solar", default, at()) is None
 
 
-def test_requests_and_local_permits_do_not_share_a_pool_with_the_access_that_the_platform_granted() -> None:
+def test_access_that_the_platform_has_granted_is_recorded_beyond_the_limits() -> None:
     cases = (TemplateKind.GLOBAL, active()), (TemplateKind.GLOBAL, requested()), (TemplateKind.LOCAL, active())
     records = [record_of(retained(*case), "solar", "90d", at()) or {} for case in cases]
-    assert [usage_of(record).pool for record in records] == ["granted", "other", "other"]
+    assert [bool(exceeded_limit(usage_of(each), [Usage("solar", CLUSTER_LIMIT * 2)])) for each in records] == [False, True, True]
 
 
 @pytest.mark.parametrize(
     ("stored", "limit"),
     [
-        (Usage("granted", "solar", TENANT_LIMIT - 10), ""),
-        (Usage("granted", "solar", TENANT_LIMIT), "this tenant"),
-        (Usage("granted", "wind", TENANT_LIMIT), ""),
-        (Usage("granted", "wind", POOL_LIMIT), "the cluster"),
-        (Usage("other", "solar", POOL_LIMIT), ""),
+        (Usage("solar", TENANT_LIMIT - 10), ""),
+        (Usage("solar", TENANT_LIMIT), "this tenant"),
+        (Usage("wind", TENANT_LIMIT), ""),
+        (Usage("wind", CLUSTER_LIMIT), "the cluster"),
     ],
 )
-def test_a_record_must_fit_the_limits_of_its_tenant_and_its_pool(stored: Usage, limit: str) -> None:
-    message = exceeded_limit(Usage("granted", "solar", 10), [stored])
+def test_a_record_must_fit_the_limits_of_its_tenant_and_the_cluster(stored: Usage, limit: str) -> None:
+    message = exceeded_limit(Usage("solar", 10), [stored])
     assert limit in message if limit else not message
 
 

@@ -94,7 +94,8 @@ def test_a_failing_copy_is_repeated_for_ten_minutes(permits: Permits, recovers: 
 def test_a_record_beyond_the_limit_is_not_saved(permits: Permits, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(records, "TENANT_LIMIT", 1000)
     manager = permits.stage.manager(permits=True)
-    permit = platform_permit(permits, "30d")
+    permit = permits.asked(permits.global_template(keepFor="30d"))
+    permits.patch(permit, phase="Denied").expect(200)
     namespace = delete_namespace(permits)
     assert "reached their limit" in failure(permits, permit)
     pass_time(manager, minutes=10)
