@@ -10,7 +10,7 @@ from policy.kube.timestamps import parse_time
 from policy.permits.approval.actors import same
 from policy.permits.permissions.access import for_review
 from policy.permits.permissions.grants import ALL, ANYBODY, overlaps
-from policy.permits.phases.extension import data_keys, ended_early
+from policy.permits.phases.extension import data_keys, ends_with, extended_name
 from policy.permits.phases.schedule import ENDED, GIVING, UNDECIDED
 from policy.permits.templates.parameters import strings_in_params
 from policy.plan.messages.failures import some
@@ -62,10 +62,10 @@ def _will_grant(permit: Manifest, permits: Mapping[str, Manifest], after: dateti
         phase = text_at(permit, "status", "failure", "retryPhase")
     if phase not in GIVING or permit["metadata"].get("deletionTimestamp"):
         return False
-    if active := permit["status"].get("active"):
-        return not active.get("until") or after < parse_time(active["until"])
-    extends = text_at(permit, "status", "request", "extends")
-    return not (extends and ended_early(permit["status"]["request"], permits.get(extends), now))
+    if ends_with(permit["status"], permits.get(extended_name(permit["status"])), now):
+        return False
+    until = text_at(permit, "status", "active", "until")
+    return not until or after < parse_time(until)
 
 
 def _describe_shared_access(permit: Manifest, other: Manifest) -> str:

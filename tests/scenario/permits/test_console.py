@@ -58,7 +58,7 @@ def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start)
         assert path_of(follow_up) in mine
         assert f"so this page shows only {permits.home}" in mine
         assert "You may not list GlobalTenantResources." in alice.get("/resources").text
-        press(alice, shown, "end")
+        assert "is Active" not in press(alice, shown, "end").text
         permits.ended(permit)
         assert "unless its template sets keepFor" in alice.get(shown.url).text
         eventually(lambda: "Ended with the extended permit" in alice.get(later).text)
