@@ -145,8 +145,8 @@ permits:
   - apiGroup: rbac.authorization.k8s.io
     resources: [roles, rolebindings, clusterroles, clusterrolebindings]
   # Lets the controller end access itself if a ServiceAccount no longer can: it removes people from a binding, with the verb `bind`,
-  # and ends a permit's changes to common built-in kinds, such as a quota or a Deployment. Policies confine both permissions,
-  # unless `impersonation` allows "*/*".
+  # and ends a permit's changes to common built-in kinds, such as a quota or a Deployment. It also creates the Jobs that end a
+  # permit's RoleBindings while it is down. Policies confine these permissions, unless `impersonation` allows "*/*".
   bind: true
   # The built-in roles (view, edit, admin) that include each permit role. With an empty list, you bind the role yourself.
   roles:

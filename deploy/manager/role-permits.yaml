@@ -16,6 +16,10 @@ rules:
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [roles, clusterroles]
   verbs: [bind]
+# A Job that starts no Pod owns the RoleBindings of a permit, so that they end while the controller is down.
+- apiGroups: [batch]
+  resources: [jobs]
+  verbs: [create, delete]
 # The controller puts back the earlier values of the common kinds that it watches, and deletes a permit's NetworkPolicy.
 - apiGroups: [""]
   resources: [configmaps, limitranges, namespaces, persistentvolumeclaims, resourcequotas, serviceaccounts, services]

@@ -279,12 +279,13 @@ class Triggers:
                 state.in_flight.note_deleted(before.uid)  # the pending response is older than this deletion
 
     def _compare_others(self, state: ParentState, key: Key, before: Live | None, after: Live | None) -> None:
-        """Queue the unit of a target whose `Record.note` may have changed, or that another parent may have locked."""
+        """Queue the unit of a target whose `Record.note` or timer may have changed, or that another parent may have locked."""
         record = state.records.get(key)
         if before is None or after is None or record is None:
             return
         has_other_writers = before.writers != after.writers and (record.note or after.taken_from)
-        has_other_parents = (record.note or state.parent.is_local) and _protections(before) != _protections(after)
+        minds_parents = record.note or state.parent.is_local or state.parent.traits.temporary
+        has_other_parents = minds_parents and _protections(before) != _protections(after)
         if has_other_writers or has_other_parents:
             self.queue.add(state.parent.uid, (record.part,))
 

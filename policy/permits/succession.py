@@ -91,7 +91,7 @@ def may_share(other: Parent, permit: Parent, desired: Desired) -> bool:
 def renders_equally(desired: Desired, snapshot: Iterable[Manifest]) -> bool:
     """Whether another permit's snapshot has the same manifest. Neither permit then gets more than its reviewers have seen."""
     mine = canonical(without_timer_references(desired.manifest))
-    return any(Ref.of(target).key == desired.key and canonical(target) == mine for target in snapshot)
+    return any(Ref.of(target).key == desired.key and canonical(without_timer_references(target)) == mine for target in snapshot)
 
 
 def keeps_data(other: Parent, permit: Parent, now: datetime) -> bool:

@@ -13,6 +13,7 @@ from apis.reasons import Reason
 from apis.record import Record
 from apis.values import value_class
 from manager.kube.resources import NAMESPACES
+from manager.permits.controller.binding_timers import finish_timers, set_timers
 from manager.permits.controller.context import Permits
 from manager.permits.controller.timers import apply_with_timers
 from manager.permits.requester import is_permitted
@@ -38,6 +39,7 @@ from policy.permits.phases.extension import ended_early
 from policy.permits.phases.snapshot import Snapshot
 from policy.permits.phases.transition import Transition
 from policy.permits.reasons import APPLY_FAILED, APPROVAL_INVALID, REQUESTER_NOT_PERMITTED, TransitionReason
+from policy.permits.revocation.fail_safe import timers_of
 from policy.permits.revocation.remains import continuing
 from policy.plan.order import Plan
 
@@ -129,7 +131,7 @@ def _begin_unless_changed(status: Manifest, found: Prepared, outdated: str, now:
 
 async def activate(ctx: ReconcileContext, state: ParentState, permits: Permits, write: Save) -> tuple[StepOutcome, Result]:
     """Apply every target. If one cannot be applied, the permit fails, and the caller revokes the others."""
-    problem, result = await _apply(ctx, state, permits, write, whole=True)
+    problem, result, note = await _apply(ctx, state, permits, write, whole=True)
     status, now = without_inventory(state.parent.status), ctx.clock.now()
     bad = [record for record in state.records.values() if not record.ok]
     lasting = [record for record in bad if record.reason not in TRANSIENT]
@@ -138,12 +140,13 @@ async def activate(ctx: ReconcileContext, state: ParentState, permits: Permits, 
     if bad:
         waiting = with_ready(status, now, "False", Reason.PROGRESSING, f"activation is in progress: {_describe_failures(bad)}")
         return StepOutcome(waiting, again=RETRY_DELAY), result
-    return StepOutcome(*manager_steps.activate(status, now)), result
+    status, step = manager_steps.activate(status, now)
+    return StepOutcome(with_ready(status, now, *_ready(note)), step), result
 
 
 async def keep(ctx: ReconcileContext, state: ParentState, permits: Permits, write: Save) -> tuple[StepOutcome, Result]:
     """Repair drift. A failure or a superseded value is reported in the status, and does not end the permit."""
-    problem, result = await _apply(ctx, state, permits, write)
+    problem, result, note = await _apply(ctx, state, permits, write)
     status, now = without_inventory(state.parent.status), ctx.clock.now()
     bad = [record for record in state.records.values() if not record.ok]
     given_up = (Reason.SUPERSEDED, Reason.CONTESTED)  # a contested target that is not ok only waits for its next repair
@@ -152,25 +155,36 @@ async def keep(ctx: ReconcileContext, state: ParentState, permits: Permits, writ
     if problem is not None or bad:
         reason, message = (problem.reason, str(problem)) if problem is not None else (bad[0].reason, _describe_failures(bad))
         return StepOutcome(with_ready(status, now, "False", reason, message), step, again=30.0), result
-    ready = ("False", Reason.SUPERSEDED, superseded) if superseded else READY_BY_PHASE[Phase.ACTIVE]
+    ready = ("False", Reason.SUPERSEDED, superseded) if superseded else _ready(note)
     return StepOutcome(with_ready(status, now, *ready), step), result
+
+
+def _ready(note: str) -> tuple[str, str, str]:
+    value, reason, message = READY_BY_PHASE[Phase.ACTIVE]
+    return value, reason, f"{message}; {note}" if note else message
 
 
 async def _apply(
     ctx: ReconcileContext, state: ParentState, permits: Permits, write: Save, *, whole: bool = False
-) -> tuple[Problem | None, Result]:
-    """Apply the snapshot. Returns the problem that concerns all targets; the problem of one target is in its record.
+) -> tuple[Problem | None, Result, str]:
+    """Apply the snapshot. Returns the problem that concerns all targets, and a note if a binding has no timer.
 
-    With `whole`, no permissions are granted after another target has failed.
+    The problem of one target is in its record. With `whole`, no permissions are granted after another target has failed.
     """
     until = (state.parent.status.get("active") or {}).get("until") or ""
     try:
         clear = await secrets.read(ctx.cluster, permits.namespace, state.parent.object)
         intent = replace(with_targets(state.parent.intent(), clear), gate=Gate("Active", until))
         hooks = partial(ApplyHooks, write, until=parse_time(until) if until else None, whole=whole)
-        return await apply_with_timers(ctx, state, intent, partial(_apply_targets, ctx, state, hooks))
+        apply = partial(_apply_targets, ctx, state, hooks)
+        if timers_of(intent):
+            return *await apply_with_timers(ctx, state, intent, apply), ""
+        timers = await set_timers(ctx, state, intent)
+        failure, result = await apply(timers.intent, None)
+        result.requeue_after(WHOLE, timers.recheck_in(ctx.clock.now()))
+        return failure, result, "" if failure else await finish_timers(ctx, state, timers)
     except (Invalid, Blocked) as problem:
-        return problem, Result()
+        return problem, Result(), ""
 
 
 async def _apply_targets(

@@ -20,6 +20,7 @@ from apis.problems import Blocked, Forbidden, Gone, Problem, Stale
 from apis.reasons import Reason
 from apis.record import Record
 from manager.kube.interfaces import Cluster
+from manager.permits.controller.binding_timers import delete_timers
 from manager.reconcile.actions.outcome import ExecuteOptions, Outcome
 from manager.reconcile.applying.apply import Save, settle_outcome
 from manager.reconcile.applying.executor import execute_one
@@ -54,15 +55,14 @@ class _Substitute(NamedTuple):
 
 async def revoke(ctx: ReconcileContext, state: ParentState, write: Save) -> Result:
     """Remove every target that can be removed now. The others stay recorded, and are retried."""
-    if not state.records:
-        return Result()
-    result = await prune_all(ctx, state, write)
+    result = await prune_all(ctx, state, write) if state.records else Result()
     for record in list(state.records.values()):
         if record.reason in _BLOCKED_REASONS:
             result.merge(await _revoke_without_runner(ctx, state, record))
     for record in list(state.records.values()):
         if record.reason == Reason.TERMINATING:
             await _empty_terminating(ctx, state, record)
+    await delete_timers(ctx, state.parent)
     if state.records:
         result.requeue_after(WHOLE, RECHECK_DELAY)
     return result

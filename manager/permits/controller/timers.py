@@ -24,10 +24,8 @@ Apply = Callable[[Intent, frozenset[Key] | None], Awaitable[Applied]]
 
 
 async def apply_with_timers(ctx: ReconcileContext, state: ParentState, intent: Intent, apply: Apply) -> Applied:
-    """Apply a snapshot. While one of its Jobs is missing, no other target is written. Raises a Problem."""
+    """Apply a snapshot that has timers. While one of its Jobs is missing, no other target is written. Raises a Problem."""
     keys = timers_of(intent)
-    if not keys:
-        return await apply(intent, None)
     if intent.gate is None or not intent.gate.until:
         raise Invalid(Reason.INVALID, NO_END)
 

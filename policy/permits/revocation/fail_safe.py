@@ -9,11 +9,13 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
+from typing import NamedTuple
 
 from apis.intent import Creation, Deletion, Group, Intent, Policy
 from apis.meta import FAIL_SAFE_PREFIX, RBAC, Key, Manifest, Ref, text_at
 from apis.problems import Invalid
 from apis.reasons import Reason
+from policy.kube import quantity
 from policy.kube.contents import STORAGE_KINDS
 from policy.kube.timestamps import parse_time
 
@@ -25,15 +27,33 @@ DELAY = 30
 
 NO_END = "spec.failSafe: the permit has no end: request one with a duration"
 
+JOB_COUNT = "count/jobs.batch"
+
 _MAX_TTL = 2**31 - 1
 _CLUSTER_BINDING = re.compile(r"""\bkind["']?:\s*["']?ClusterRoleBinding\b""")
 _NOT_OWNABLE = "is cluster-scoped, and a Job can own only objects in its namespace: use a RoleBinding or another namespaced kind"
 
 
+class JobPlaces(NamedTuple):
+    """The Jobs that a ResourceQuota allows, and those that it counts."""
+
+    allowed: float
+    used: float
+
+
+def job_places(quota: Manifest) -> JobPlaces | None:
+    """None for a ResourceQuota that does not count Jobs."""
+    limit = text_at(quota, "spec", "hard", JOB_COUNT)
+    if not limit or quota["spec"].get("scopes") or quota["spec"].get("scopeSelector"):  # no scope matches a Job
+        return None
+    used = text_at(quota, "status", "used", JOB_COUNT) or "0"
+    return JobPlaces(quantity.parse(limit).approximate(), quantity.parse(used).approximate())
+
+
 def template_errors(groups: Sequence[Group], *, has_duration: bool) -> Iterator[Invalid]:
     """The reasons why a template cannot have `failSafe`, as far as they show before it is rendered."""
     if not has_duration:
-        yield _refusal("its permits have no end: set defaultDuration or maxDuration")
+        yield _refusal("its permits have no end: set defaultDuration, or a maxDuration of more than 0")
     for position, group in enumerate(groups):
         place = f"spec.resources[{position}]"
         if _CLUSTER_BINDING.search(group.template or ""):
@@ -57,7 +77,7 @@ def with_timers(intent: Intent, permit_uid: str) -> Intent:
                 namespaces.add(ref.namespace)
     if not namespaces:
         raise _refusal("the permit has no target that Kubernetes could delete: add a RoleBinding")
-    timers = tuple(_timer(namespace, permit_uid) for namespace in sorted(namespaces))
+    timers = tuple(timer_job(namespace, permit_uid) for namespace in sorted(namespaces))
     return replace(intent, groups=(*groups, Group(GROUP_NAME, Policy(force=True), rendered=timers)))
 
 
@@ -91,7 +111,7 @@ def _refusal(message: str) -> Invalid:
     return Invalid(Reason.INVALID, f"spec.failSafe: {message}, or remove failSafe")
 
 
-def _timer(namespace: str, permit_uid: str) -> Manifest:
+def timer_job(namespace: str, suffix: str) -> Manifest:
     """The Job is complete at once. Its Pod template only has to pass admission, such as the restricted Pod Security level."""
     amounts = {"cpu": "1m", "memory": "16Mi"}
     container = {
@@ -109,7 +129,7 @@ def _timer(namespace: str, permit_uid: str) -> Manifest:
     return {
         "apiVersion": "batch/v1",
         "kind": "Job",
-        "metadata": {"name": FAIL_SAFE_PREFIX + permit_uid, "namespace": namespace},
+        "metadata": {"name": FAIL_SAFE_PREFIX + suffix, "namespace": namespace},
         "spec": {"completions": 0, "parallelism": 0, "template": {"spec": pod}},
     }
 
@@ -150,7 +170,7 @@ def armed(intent: Intent, jobs: Mapping[str, Manifest], until: datetime, now: da
     def completed(target: Manifest, group: Group) -> Manifest:
         job = jobs.get(Ref.of(target).namespace)
         if group.name == GROUP_NAME:
-            return target | {"spec": target["spec"] | {"ttlSecondsAfterFinished": _ttl(job, until, now)}}
+            return target | {"spec": target["spec"] | {"ttlSecondsAfterFinished": ttl_for(job, until, now)}}
         if job is None or not _is_owned(target, group.policy):
             return target
         owner = {"apiVersion": "batch/v1", "kind": "Job", "name": job["metadata"]["name"], "uid": job["metadata"]["uid"]}
@@ -161,14 +181,15 @@ def armed(intent: Intent, jobs: Mapping[str, Manifest], until: datetime, now: da
 
 
 def without_timer_references(target: Manifest) -> Manifest:
-    """A target as the snapshot has it, before `armed` has added the reference to its timer."""
+    """A target as the snapshot has it, without the reference to its timer, or to its Namespace in place of a timer."""
     metadata = dict(target["metadata"])
     owners = metadata.pop("ownerReferences", ())
-    is_armed = bool(owners) and all(text_at(owner, "name").startswith(FAIL_SAFE_PREFIX) for owner in owners)
-    return target | {"metadata": metadata} if is_armed else target
+    are_added = (text_at(one, "name").startswith(FAIL_SAFE_PREFIX) or text_at(one, "kind") == "Namespace" for one in owners)
+    return target | {"metadata": metadata} if owners and all(are_added) else target
 
 
-def _ttl(job: Manifest | None, until: datetime, now: datetime) -> int:
+def ttl_for(job: Manifest | None, until: datetime, now: datetime) -> int:
+    """The TTL with which a Job, or else a new one, is deleted `DELAY` after `until`."""
     start = now if job is None else parse_time(finished_at(job) or job["metadata"]["creationTimestamp"])
     return min(max(math.ceil((until - start).total_seconds()) + DELAY, 0), _MAX_TTL)
 

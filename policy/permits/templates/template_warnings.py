@@ -8,8 +8,8 @@ from apis.intent import Creation, Deletion, Group
 from apis.meta import GROUP, Manifest, text_at
 from apis.reasons import Reason
 from policy.account import AUTHENTICATED, groups_of
-from policy.kube import quantity
 from policy.permits.notifications.summary import joined
+from policy.permits.revocation.fail_safe import JOB_COUNT, job_places
 from policy.rbac.needs import target_kind, targets_of
 from policy.rbac.permissions import BINDINGS, ROLES
 
@@ -22,7 +22,6 @@ WARNINGS = (
 )
 """The types of the conditions that a template has while the warning applies."""
 
-_JOBS = "count/jobs.batch"
 _SPARE_JOBS = 2  # for a permit and its follow-up
 _SPARE_SHARE = 0.1
 
@@ -59,14 +58,12 @@ def reviewer_warning(template: Manifest, lacking: Sequence[tuple[Manifest, str]]
 
 def job_shortage(quota: Manifest) -> str:
     """Describe a ResourceQuota whose Jobs are used up, or nearly. Empty for any other."""
-    limit = text_at(quota, "spec", "hard", _JOBS)
-    if not limit or quota["spec"].get("scopes") or quota["spec"].get("scopeSelector"):  # no scope matches a Job
+    places = job_places(quota)
+    if places is None or places.allowed - places.used >= max(_SPARE_JOBS, places.allowed * _SPARE_SHARE):
         return ""
-    used = text_at(quota, "status", "used", _JOBS) or "0"
-    allowed = quantity.parse(limit).approximate()
-    if allowed - quantity.parse(used).approximate() >= max(_SPARE_JOBS, allowed * _SPARE_SHARE):
-        return ""
-    return f"ResourceQuota {quota['metadata']['namespace']}/{quota['metadata']['name']} ({used} of {limit})"
+    return (
+        f"ResourceQuota {quota['metadata']['namespace']}/{quota['metadata']['name']} ({places.used:.0f} of {places.allowed:.0f})"
+    )
 
 
 def quota_warning(template: Manifest, namespaces: Sequence[str], shortages: Mapping[str, str]) -> str:
@@ -79,8 +76,8 @@ def quota_warning(template: Manifest, namespaces: Sequence[str], shortages: Mapp
     if not quotas:
         return ""
     return (
-        f"spec.failSafe: a permit fails without room for its Job, and {_JOBS} is nearly or fully used in {joined(quotas, 600)}: "
-        "raise the quota, or remove failSafe"
+        f"spec.failSafe: a permit fails without room for its Job, and {JOB_COUNT} is nearly or fully used in "
+        f"{joined(quotas, 600)}: raise the quota, or remove failSafe"
     )
 
 

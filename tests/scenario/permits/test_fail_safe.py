@@ -6,6 +6,7 @@ import pytest
 
 from policy.kube.timestamps import format_time
 from tests.realserver.server import RealServer
+from tests.scenario.permits.actions import pass_time
 from tests.support.api import eventually, ref
 from tests.support.fail_safe import JOB_CONTROLLERS, check_fail_safe
 from tests.support.permits import role_binding
@@ -22,7 +23,7 @@ def jobs(permits):
 @pytest.mark.e2e
 def test_a_running_controller_hands_over_the_binding_and_deletes_the_jobs(permits):
     stage = permits.stage
-    stage.manager(permits=True)
+    manager = stage.manager(permits=True)
     binding = role_binding("shared", permits.home, "view", permits.alice)
     template = permits.template("safe", group(binding), failSafe=True, maxDuration="2m", approvals={"auto": True}, keepFor="1h")
     first = permits.asked(template, "Active")
@@ -31,7 +32,7 @@ def test_a_running_controller_hands_over_the_binding_and_deletes_the_jobs(permit
     before = stage.read(binding)["metadata"]
     assert {owner["uid"] for owner in before["ownerReferences"]} == {job["metadata"]["uid"] for job in jobs(permits)}
 
-    permits.patch(first, phase="Expired").expect(200)
+    pass_time(manager, minutes=2)
     eventually(lambda: len(jobs(permits)) == len(stage.read(binding)["metadata"]["ownerReferences"]) == 1)
     assert stage.read(binding)["metadata"]["uid"] == before["uid"]
     permits.patch(second, phase="Expired").expect(200)
@@ -47,7 +48,7 @@ def test_a_running_controller_hands_over_the_binding_and_deletes_the_jobs(permit
         ({}, {"creation": "Merge"}, {"maxDuration": "1h"}, "creation: Merge"),
         ({}, {"protect": False}, {"maxDuration": "1h"}, "protect: false"),
         ({}, {"deletion": "Orphan"}, {"maxDuration": "1h"}, "deletion: Orphan"),
-        ({}, {}, {}, "have no end"),
+        ({}, {}, {"maxDuration": "0s"}, "have no end"),
     ],
 )
 def test_a_template_is_refused_where_it_cannot_work(permits, fields, policy, limit, reason):
@@ -60,7 +61,7 @@ def test_a_template_is_refused_where_it_cannot_work(permits, fields, policy, lim
 def test_a_permit_is_refused_if_only_its_rendering_shows_the_obstacle(permits):
     permits.stage.manager(permits=True)
     priority = ref("scheduling.k8s.io/v1", "PriorityClass", "{{ request.name }}") | {"value": 1}
-    template = permits.global_template("wide", group(priority), failSafe=True, defaultDuration="1h")
+    template = permits.global_template("wide", group(priority), failSafe=True, defaultDuration="1h", maxDuration="0s")
     for duration, reason in (("1h", "is cluster-scoped"), ("0s", "has no end")):
         permit = permits.ask(template, duration=duration).expect(201).body
         eventually(lambda permit=permit, reason=reason: reason in str(permits.stage.read(permit).get("status")))

@@ -60,7 +60,11 @@ spec:
     - apiGroups: [batch]
       apiVersions: ["*"]
       operations: [UPDATE]
-      resources: [cronjobs, jobs]
+      resources: [cronjobs]
+    - apiGroups: [batch]
+      apiVersions: ["*"]
+      operations: [UPDATE, DELETE]
+      resources: [jobs]
     - apiGroups: [networking.k8s.io]
       apiVersions: ["*"]
       operations: [UPDATE]
@@ -95,6 +99,40 @@ metadata:
   name: copyhold-controller-targets
 spec:
   policyName: copyhold-controller-targets
+  validationActions: [Deny]
+---
+# The controller creates the timers of permits. This policy confines it to Jobs that can neither start nor adopt a Pod, also after
+# an update: the completions of a NonIndexed Job are immutable. The controller cannot change the policy.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: copyhold-controller-timers
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [batch]
+      apiVersions: ["*"]
+      operations: [CREATE]
+      resources: [jobs]
+  matchConditions:
+  - name: by-the-controller
+    expression: request.userInfo.username == 'system:serviceaccount:copyhold-system:copyhold'
+  validations:
+  - expression: >-
+      object.metadata.name.startsWith('copyhold-fail-safe-')
+      && object.spec.?completions.orValue(1) == 0 && object.spec.?parallelism.orValue(1) == 0
+      && object.spec.?completionMode.orValue('NonIndexed') == 'NonIndexed' && !object.spec.?suspend.orValue(false)
+      && !object.spec.?manualSelector.orValue(false) && !has(object.spec.managedBy)
+    message: the Copyhold controller may create only the timers of permits, which start no Pod
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: copyhold-controller-timers
+spec:
+  policyName: copyhold-controller-timers
   validationActions: [Deny]
 ---
 # The controller removes people from a binding if the ServiceAccount of their parent or permit no longer can. With the verb bind,
