@@ -24,6 +24,9 @@ COLUMNS = (
     MESSAGE,
 )
 
+DEFAULT_LIMIT = "1h"
+"""The shortest default of `maxDuration`."""
+
 Length = Annotated[str, Field(max_length=32, json_schema_extra={"pattern": LONG_PATTERN}), AfterValidator(validate_extended)]
 """A Go duration extended with days and weeks: `30m`, `8h`, `30d`."""
 
@@ -118,7 +121,7 @@ def _no_group(spec: PermitTemplateSpec, field: str) -> bool:
 def _default_within_max(spec: PermitTemplateSpec) -> bool:
     if spec.default_duration is None or spec.max_duration is None:
         return True
-    return extended_seconds(spec.default_duration) <= extended_seconds(spec.max_duration)
+    return not 0 < extended_seconds(spec.max_duration) < extended_seconds(spec.default_duration)
 
 
 class PermitTemplateSpec(Ruled):
@@ -219,15 +222,17 @@ class PermitTemplateSpec(Ruled):
     context: Context | None = None
     """Existing objects that the templates of all groups can read. Each group can add its own context."""
     default_duration: Length | None = None
-    """The duration of a permit that specifies none. Defaults to `maxDuration`, or to no time limit if that is not set."""
+    """The duration of a permit that specifies none. Defaults to `maxDuration`."""
     max_duration: Length | None = None
-    """The maximum duration of a permit."""
+    """The maximum duration of a permit. Defaults to one hour, or to a longer `defaultDuration`. With `0s`, there is no limit,
+    and a permit without a duration does not end."""
     keep_for: Length | None = None
     """How long a permit is kept for auditing after it ends or is denied. Defaults to the controller's
     `--permit-keep-for`. That is 90 days unless an administrator has changed it. With `0s`, it is deleted at once."""
     fail_safe: bool | None = None
-    """If true, Kubernetes deletes a permit's targets 30 seconds after its end, even if Copyhold does not run. A Job that starts
-    no Pod owns them. The targets must be namespaced, protected, and created by the permit."""
+    """If true, Kubernetes deletes all targets of a permit 30 seconds after its end, even if Copyhold does not run, and a permit
+    fails without its timer. The targets must be namespaced, protected, and created by the permit. By default, a timer deletes
+    only the RoleBindings, and a permit starts even if the timer's Job is refused."""
     approvals: Approvals = Approvals()
     """Who may approve a permit, and under which conditions."""
     resources: Annotated[tuple[ResourceGroup, ...], Field(min_length=1, max_length=100)]

@@ -198,13 +198,13 @@ spec:
                     - index
                     x-kubernetes-list-type: map
               defaultDuration:
-                description: The duration of a permit that specifies none. Defaults to `maxDuration`, or to no time limit
-                  if that is not set.
+                description: The duration of a permit that specifies none. Defaults to `maxDuration`.
                 type: string
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
               maxDuration:
-                description: The maximum duration of a permit.
+                description: The maximum duration of a permit. Defaults to one hour, or to a longer `defaultDuration`. With
+                  `0s`, there is no limit, and a permit without a duration does not end.
                 type: string
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
@@ -216,9 +216,10 @@ spec:
                 pattern: ^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|μs|ms|s|m|h|d|w))+)$
                 maxLength: 32
               failSafe:
-                description: If true, Kubernetes deletes a permit's targets 30 seconds after its end, even if Copyhold does
-                  not run. A Job that starts no Pod owns them. The targets must be namespaced, protected, and created by the
-                  permit.
+                description: If true, Kubernetes deletes all targets of a permit 30 seconds after its end, even if Copyhold
+                  does not run, and a permit fails without its timer. The targets must be namespaced, protected, and created
+                  by the permit. By default, a timer deletes only the RoleBindings, and a permit starts even if the timer's
+                  Job is refused.
                 type: boolean
               approvals:
                 description: Who may approve a permit, and under which conditions.

@@ -180,7 +180,9 @@ class _Converter:
         durations = {name: text for name, text in written.items() if extended_seconds(text)}
         if "maxDuration" in durations and "defaultDuration" not in durations:
             self._warn("spec.defaultDuration", "is not set, so a permit without a duration ends after maxDuration, not never")
-        return durations
+        if "maxDuration" not in durations:
+            self._warn("spec.maxDuration", "is not set, so it becomes 0s, which allows permits without an end: set a limit")
+        return {"maxDuration": "0s"} | durations
 
     def _approvals(self) -> Manifest:
         approvals, place = self._spec.approvals, "spec.approvals"

@@ -6,6 +6,7 @@ from typing import Any
 from apis.meta import Manifest
 from policy.permits.approval.approvals import required_approvals
 from policy.permits.approval.terms import AUTOMATIC_START_DELAY
+from policy.permits.templates.durations import default_duration, longest_duration
 from policy.permits.templates.template_roles import UNKNOWN_ROLE
 
 
@@ -17,8 +18,8 @@ def terms(template: Manifest) -> Iterator[tuple[str, str]]:
         yield from (("allows", text) for text in dict.fromkeys(map(_rule, role.get("rules") or ())))
     if not roles:
         yield "binds", "no role; its objects may grant access in other ways"
-    rules, most = spec.get("approvals") or {}, spec.get("maxDuration")
-    default = spec.get("defaultDuration") or most or "unlimited"
+    rules, most = spec.get("approvals") or {}, longest_duration(spec)
+    default = default_duration(spec) or "unlimited"
     yield "duration", f"{default} by default, {f'at most {most}' if most else 'no maximum'}"
     yield "approvals", "automatic" if rules.get("auto") else f"{required_approvals(rules)}, by {approvers(rules)}"
     yield from automatic_and_start(rules)

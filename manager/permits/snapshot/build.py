@@ -41,6 +41,7 @@ from policy.permits.phases.schedule import time_limit
 from policy.permits.phases.snapshot import Snapshot
 from policy.permits.revocation.fail_safe import NO_END, with_timers
 from policy.permits.succession import first_uid, request_name
+from policy.permits.templates.durations import data_refusal, rendered_data
 from policy.plan.messages.denials import see_rbac
 from policy.plan.messages.failures import located
 from policy.plan.placement import check_document
@@ -128,6 +129,7 @@ async def _prepare(
             wanted = with_timers(wanted, parent.uid)
             targets = [target for group in wanted.groups for target in group.rendered]
         trial = await dry_run(cluster, plan_ctx, parent, wanted, now)
+        _check_data_has_duration(case, wanted, trial.rows, data)
         clear = await secrets.with_key(cluster, home, permit, targets)
     grants, roles = await permissions.resolve(plan_ctx.reader, clear, case.actor(identity))
     request = terms | {
@@ -143,6 +145,12 @@ async def _prepare(
     with _stuck_on_error(Reason.SNAPSHOT_TOO_LARGE):
         check_size([snapshot.request, *snapshot.preview, *snapshot.grants, *snapshot.roles])
     return Prepared(snapshot, clear, trial.failure or not_continued(request))
+
+
+def _check_data_has_duration(case: PermitRequest, wanted: Intent, rows: Sequence[Manifest], continued: Sequence[Key]) -> None:
+    created = {*continued, *(key_of(row) for row in rows if row["verb"] == "Create")}
+    if refusal := data_refusal(case.template["spec"], case.asked.duration, created.intersection(rendered_data(wanted.groups))):
+        raise Invalid(Reason.INVALID, refusal)
 
 
 async def render_targets(plan_ctx: PlanContext, case: PermitRequest, now: datetime) -> list[Manifest]:

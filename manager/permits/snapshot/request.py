@@ -16,6 +16,7 @@ from manager.permits.validation.params import validate
 from manager.permits.validation.template import KINDS
 from policy.account import Accounts, resolve_account
 from policy.kube.timestamps import format_time
+from policy.permits.templates.durations import default_duration, longest_duration
 from policy.plan.decide import Owner
 
 
@@ -110,7 +111,6 @@ class PermitRequest:
     def terms(self) -> Manifest:
         """The fields of the snapshot that come from the template and the spec: template, approvals, durations and start time."""
         metadata, spec = self.template["metadata"], self.spec
-        duration = self.asked.duration or spec.default_duration or spec.max_duration
         found = {
             "template": {
                 "kind": self.template["kind"],
@@ -119,8 +119,8 @@ class PermitRequest:
                 "generation": metadata["generation"],
             },
             "approvals": spec.approvals.model_dump(mode="json", by_alias=True, exclude_none=True),
-            "duration": duration,
-            "maxDuration": spec.max_duration,
+            "duration": self.asked.duration or default_duration(self.template["spec"]),
+            "maxDuration": longest_duration(self.template["spec"]),
             "keepFor": spec.keep_for,
             "startTime": None if self.asked.start_time is None else _utc(self.asked.start_time),
             "extends": self.asked.extends,

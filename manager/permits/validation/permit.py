@@ -22,6 +22,7 @@ from policy.kube.timestamps import format_time, parse_time
 from policy.permits.approval.approvable import check_new, check_reason
 from policy.permits.approval.terms import check_start
 from policy.permits.errors import Refused
+from policy.permits.templates.durations import certain_data, data_refusal, longest_duration
 
 
 def spec_of(permit: Manifest) -> ResourcePermitSpec:
@@ -38,7 +39,7 @@ def check_creation(permit: Manifest, template: Manifest, now: datetime) -> None:
     spec, offer = spec_of(permit), template.get("spec") or {}
     check_offered(template, permit["metadata"]["namespace"])
     _check_params(template, permit["spec"].get("params"))
-    _check_duration(spec.duration, offer.get("maxDuration"))
+    _check_duration(spec.duration, offer)
     _check_start(spec.start_time, now)
     approvals, name = offer.get("approvals") or {}, template["metadata"]["name"]
     check_start(approvals, permit["spec"], now, automatic=bool(approvals.get("auto")))
@@ -75,11 +76,14 @@ def _check_params(template: Manifest, params: Any) -> None:
         raise Refused(422, f"parameters for template {template['metadata']['name']} are invalid: {problem}") from problem
 
 
-def _check_duration(wanted: str | None, most: str | None) -> None:
-    # A duration of 0 has no end.
-    if wanted is not None and most is not None and not 0 < extended_seconds(wanted) <= extended_seconds(most):
+def _check_duration(wanted: str | None, offer: Manifest) -> None:
+    most = longest_duration(offer)
+    if wanted is not None and most is not None and not 0 < extended_seconds(wanted) <= extended_seconds(most):  # 0 has no end
+        limit = most if offer.get("maxDuration") else f"{most}, which is the default"
         remedy = f"request at most {most}" + ("" if extended_seconds(wanted) else "; a duration of 0 means no end")
-        raise Refused(422, f"spec.duration: requested duration {wanted} exceeds template maxDuration {most}: {remedy}")
+        raise Refused(422, f"spec.duration: requested duration {wanted} exceeds template maxDuration {limit}: {remedy}")
+    if refusal := data_refusal(offer, wanted, certain_data(offer)):
+        raise Refused(422, refusal)
 
 
 def _check_start(start: str | None, now: datetime) -> None:

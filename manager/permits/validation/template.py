@@ -23,6 +23,7 @@ from manager.render.requests import PermitGroup
 from policy.cel import CelError, regex
 from policy.permits.approval.approvals import check_conditions
 from policy.permits.revocation import fail_safe
+from policy.permits.templates.durations import default_duration
 from policy.permits.templates.refused_kinds import target_error
 
 KINDS: dict[str, Kind] = {kind.kind: kind for kind in (resourcepermittemplate.KIND, globalresourcepermittemplate.KIND)}
@@ -104,7 +105,7 @@ def _kind_errors(spec: PermitTemplateSpec, *, local: bool) -> Iterator[Invalid]:
 def _fail_safe_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:
     if spec.fail_safe:
         groups = [group.lower(position) for position, group in enumerate(spec.resources)]
-        yield from fail_safe.template_errors(groups, has_duration=bool(spec.default_duration or spec.max_duration))
+        yield from fail_safe.template_errors(groups, has_duration=bool(default_duration(spec.model_dump(by_alias=True))))
 
 
 def _ambiguous_name_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:
@@ -136,10 +137,8 @@ def _query_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:
 
 
 def _duration_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:
-    """A duration of 0 would mean that the permit never ends."""
-    for field, length in (("defaultDuration", spec.default_duration), ("maxDuration", spec.max_duration)):
-        if length is not None and extended_seconds(length) <= 0:
-            yield _invalid(f"spec.{field}: must be more than 0: omit the field for no limit")
+    if spec.default_duration is not None and extended_seconds(spec.default_duration) <= 0:
+        yield _invalid("spec.defaultDuration: must be more than 0: for permits without an end, omit it and set maxDuration: 0s")
 
 
 def _schema_errors(spec: PermitTemplateSpec) -> Iterator[Invalid]:

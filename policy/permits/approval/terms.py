@@ -56,8 +56,8 @@ def check_comment(request: Manifest, present: Manifest | None, comment: str | No
 def check_limits(permit: Manifest, present: Manifest | None) -> None:
     """Raise Refused (422) unless the duration and the start of the snapshot are within the limits. A reviewer can change both."""
     request, limit = permit["status"]["request"], time_limit(permit["status"]["request"])
-    longest = (present or {}).get("maxDuration")
-    if longest and not 0 < extended_seconds(limit or "0") <= extended_seconds(longest):
+    longest = (present or {}).get("maxDuration") or "0"  # the default limit applies only to new requests
+    if extended_seconds(longest) and not 0 < extended_seconds(limit or "0") <= extended_seconds(longest):
         raise Refused(
             422,
             f"{TOO_LONG}template {request['template']['name']} now has the maxDuration {longest}, and the "

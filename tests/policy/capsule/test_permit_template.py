@@ -45,7 +45,7 @@ def test_equal_fields_are_kept_and_self_approval_stays_denied() -> None:
         ({"approvals": {"approvers": [], "conditions": []}}, {"approvals": None}, "spec.approvals.approvers: is empty"),
         ({"approvals": {"auto": True}}, {"approvals": {"auto": True}}, "spec.approvals.auto: Copyhold approves only"),
         ({"approvals": {"approvers": [{"kind": "Group", "name": "system:serviceaccounts"}]}}, {}, "spec.approvals.approvers[0]"),
-        ({"maxDuration": "0s", "defaultDuration": "0s"}, {"maxDuration": None, "defaultDuration": None}, SELF_APPROVAL),
+        ({"maxDuration": "0s", "defaultDuration": "0s"}, {"maxDuration": "0s", "defaultDuration": None}, "spec.maxDuration"),
         ({"maxDuration": "1h"}, {"maxDuration": "1h"}, "spec.defaultDuration: is not set"),
         ({"impersonation": RUNNER | {"namespace": "kube-system"}}, {}, "spec.impersonation: ServiceAccount kube-system/runner"),
         (

@@ -162,7 +162,7 @@ def test_condition_keeps_an_existing_target_unchanged(permits: Permits, everywhe
     manager = stage.manager(permits=True)
     groups = [config_map(name, permits.home, creation="Merge", condition="object == null") for name in ("theirs", "absent")]
     offer = permits.global_template if everywhere else permits.template
-    template = offer("conditional", *groups, keepFor="1h")
+    template = offer("conditional", *groups, keepFor="1h", maxDuration="1h")
     asked = permits.asked(template)
     assert [row["verb"] for row in asked["status"]["preview"]] == ["Skip", "Create"]
     permits.approve(asked)

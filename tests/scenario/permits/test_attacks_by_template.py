@@ -73,6 +73,7 @@ def _never_given(permits: Permits, kind: str, documents: Mapping[str, Manifest])
 def _template(permits: Permits, kind: str, word: str, group: Manifest) -> Manifest:
     account = {"name": permits.account} | ({"namespace": permits.home} if kind == GLOBAL else {})
     spec = {"impersonation": account, "paramSchema": SCHEMA, "approvals": {"auto": True}, "resources": [group]}
+    spec["maxDuration"] = "1h"
     return ref(VERSION, kind, permits.stage.name(f"t{word}"), permits.home if kind == LOCAL else None) | {"spec": spec}
 
 

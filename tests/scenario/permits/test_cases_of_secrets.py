@@ -73,7 +73,7 @@ def test_a_user_with_view_cannot_confirm_a_guess_of_a_secret_value(permits: Perm
     """The same value has another digest in each permit, and the payload digest does not depend on the value."""
     stage = permits.stage
     stage.manager(permits=True)
-    template = secretive(permits, "guessed", {"password": "{{ context.it[0].data.password }}"})
+    template = secretive(permits, "guessed", {"password": "{{ context.it[0].data.password }}"}, maxDuration="0s")
     viewer, copy = permits.as_(permits.bound("viewer", "view")), ref("v1", "Secret", "copy", permits.home)
     seen = []
     for value in (WAX, WAX, "another value"):

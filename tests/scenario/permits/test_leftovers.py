@@ -61,7 +61,9 @@ def test_a_restored_target_of_an_ended_permit_is_deleted_at_once(permits: Permit
     """The permit was ended early and is still kept as a record, so the annotation on the target has a later end or none."""
     manager = permits.stage.manager(permits=True)
     target_group = group(binding(permits), policy={"protect": not limited})
-    permit = given(permits, permits.template("viewer", target_group, keepFor="30d", **(HOUR if limited else {})))
+    permit = given(
+        permits, permits.template("viewer", target_group, keepFor="30d", **(HOUR if limited else {"maxDuration": "0s"}))
+    )
     live = permits.stage.read(binding(permits))
     expire(permits, permit)
     search.start(manager)
@@ -100,7 +102,7 @@ def test_an_adopted_or_orphaned_leftover_is_not_deleted(
     manager = stage.manager(permits=True)
     if "creation" in policy:
         stage.create(target(permits) | {"data": {"theirs": "1"}})
-    force_away(permits, manager, given(permits, permits.template("kept", config_map(**policy))))
+    force_away(permits, manager, given(permits, permits.template("kept", config_map(**policy), maxDuration="0s")))
     search.start(manager)
     assert set(stage.becomes(target(permits), lambda live: not marks(live))["data"]) == kept
 

@@ -194,10 +194,10 @@ def test_cluster_scoped_targets_are_deleted_without_owner_references(permits: Pe
     eventually(lambda: alice.list("v1", "Node").expect(403))
 
 
-def test_permit_without_a_duration_is_active_until_a_reviewer_ends_it(permits: Permits) -> None:
+def test_permit_without_a_limit_is_active_until_a_reviewer_ends_it(permits: Permits) -> None:
     stage = permits.stage
     manager = stage.manager(permits=True)
-    template = permits.template()
+    template = permits.template(maxDuration="0s")
     permit = permits.asked(template)
     permits.approve(permit)
     active = permits.reaches(permit, "Active")

@@ -238,7 +238,7 @@ def test_the_end_leaves_a_claim_to_a_parent_that_shares_it(permits: Permits) -> 
     stage = permits.stage
     controller(permits).start()
     volume = claim("standard")["targets"][0] | {"metadata": {"name": "data", "namespace": permits.home}}
-    permit = given(permits, permits.template("volume", {"targets": [volume]}, keepFor="1h"))
+    permit = given(permits, permits.template("volume", {"targets": [volume]}, keepFor="1h", maxDuration="1h"))
     uid = stage.read(volume)["metadata"]["uid"]
     keeping = {"targets": [volume], "policy": {"creation": "Merge", "deletion": "Orphan"}}
     stage.ready(stage.global_resource("keep", keeping, scope="None"))

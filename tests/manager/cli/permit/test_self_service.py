@@ -67,7 +67,7 @@ def test_templates_shows_parameters_durations_and_approvers(opened: Open) -> Non
         "  purpose    Read the logs.",
         "             Not in [b]prod[/b].",
         "  binds      Role logs",
-        "  duration   unlimited by default, no maximum",
+        "  duration   1h by default, at most 1h",
         "  approvals  automatic",
         "  start      at most 24h after the request",
         "debug (global; request it with --global)",

@@ -90,7 +90,7 @@ BROKEN = {**TARGET, "data": {"a": "{{ params. }}"}}
         ),
         pytest.param(
             local(maxDuration="0s", defaultDuration="0s"),
-            ["spec.defaultDuration: must be more than 0", "spec.maxDuration: must be more than 0"],
+            ["spec.defaultDuration: must be more than 0"],
             id="no duration",
         ),
         pytest.param(

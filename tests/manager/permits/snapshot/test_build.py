@@ -206,7 +206,7 @@ async def test_namespace_and_crd_of_the_same_snapshot_are_not_reported_as_missin
     }
     widget = ref(f"{group_name}/v1", "Widget", "one")
     inside, lost = config_map("inside", namespace=made), config_map("lost", namespace="nowhere-at-all")
-    template = everywhere(stage.account, group(definition, widget, ref("v1", "Namespace", made), inside))
+    template = everywhere(stage.account, group(definition, widget, ref("v1", "Namespace", made), inside), maxDuration="1h")
     without = everywhere(stage.account, group(lost))
     async with bench(server) as at:
         prepared = await at.prepare(template, permit(stage.home, template))

@@ -266,7 +266,7 @@ async def test_invalid_permit_is_refused(templates: list[Manifest], wanted: Mani
         pytest.param([ready(everywhere(**SELECTED), "dev", "prod")], NAMED_GLOBAL, id="global, selected"),
         pytest.param([ready(local(maxDuration="8h"))], {"duration": "8h"}, id="the maximum duration"),
         pytest.param([ready(local(maxDuration="8h"))], {}, id="no duration named"),
-        pytest.param([ready(local())], {"duration": "52w", "startTime": LATER}, id="a future start time"),
+        pytest.param([ready(local(maxDuration="0s"))], {"duration": "52w", "startTime": LATER}, id="a future start time"),
         pytest.param([ready(local(approvals={"auto": True}))], {}, id="auto"),
         pytest.param(
             [ready(local(approvals={"auto": True, "conditions": ["false", "'dev' in requester.groups"]}))],

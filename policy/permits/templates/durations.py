@@ -1,0 +1,53 @@
+"""How long a new permit of a template lasts. Each function takes the template's `spec`."""
+
+from collections.abc import Iterable, Iterator
+
+from apis.copyhold.duration import extended_seconds
+from apis.copyhold.permittemplate import DEFAULT_LIMIT
+from apis.intent import Creation, Deletion, Group
+from apis.meta import Key, Manifest, Ref
+from policy.kube.contents import is_generated, is_stateless
+from policy.plan.messages.failures import some
+from policy.rbac.needs import target_kind
+
+
+def longest_duration(spec: Manifest) -> str | None:
+    """The limit of a request. None for `maxDuration: 0s`, which allows a permit without an end."""
+    if stated := spec.get("maxDuration"):
+        return str(stated) if extended_seconds(stated) else None
+    return max(DEFAULT_LIMIT, str(spec.get("defaultDuration") or "0"), key=extended_seconds)
+
+
+def default_duration(spec: Manifest) -> str | None:
+    """The duration of a request that sets none. None if it has no end."""
+    return spec.get("defaultDuration") or longest_duration(spec)
+
+
+def certain_data(spec: Manifest) -> Iterator[str]:
+    """The kinds with data that every permit creates and deletes, as far as they show before the template is rendered."""
+    for group in spec.get("resources") or ():
+        policy = group.get("policy") or {}
+        is_owned = policy.get("creation", Creation.OWNER) == Creation.OWNER and policy.get("deletion") != Deletion.ORPHAN
+        for target in group.get("targets") or () if is_owned and not policy.get("condition") else ():
+            if "items" not in target and (kind := target_kind(target)) and not is_stateless(Key(*kind, "", "")):
+                yield f"its {kind[1]}"
+
+
+def rendered_data(groups: Iterable[Group]) -> Iterator[Key]:
+    """The targets with data that the end of a permit deletes, if it has created them."""
+    for group in groups:
+        for target in group.rendered if group.policy.deletion is not Deletion.ORPHAN else ():
+            key = Ref.of(target).key
+            if not is_stateless(key) or is_generated(key, has_condition=group.policy.condition is not None):
+                yield key
+
+
+def data_refusal(spec: Manifest, asked: str | None, data: Iterable[Key | str]) -> str:
+    """Why a request that creates this data needs a duration. No user has chosen the default that would delete it."""
+    names = sorted(set(map(str, data)))
+    if asked or spec.get("defaultDuration") or spec.get("maxDuration") or not names:
+        return ""
+    return (
+        f"spec.duration: the end of the permit deletes {some(names)} with all data, and neither the request nor its template "
+        f"sets a duration: request at most {DEFAULT_LIMIT} with --duration, or ask the template's author to set maxDuration"
+    )
