@@ -48,6 +48,9 @@ ACCOUNTS_NAMESPACE = "copyhold-accounts"
 ACCOUNTS_LABEL = f"{GROUP}/accounts"
 """`true` on that namespace if an administrator has created it for Copyhold."""
 
+OFFER = f"{GROUP}/offer"
+"""The annotation of an offer's template and of the parent of its bindings, with the name of the template."""
+
 FAIL_SAFE_PREFIX = "copyhold-fail-safe-"  # with the UID of a permit, the name of its Job
 
 FINALIZER = f"{GROUP}/cleanup"

@@ -1,35 +1,40 @@
-"""Checks that a requester may create permits without access from another permit: at admission, and again at activation.
+"""Checks that a user may request or approve a permit, without the bindings that do not count (`approval.requester`).
 
 Everything is read live, with the controller's permissions. Each function raises the errors of the API server.
 """
 
 import asyncio
 
+from apis.copyhold import globaltenantresource
 from apis.copyhold.resourcepermit import KIND
-from apis.meta import Manifest
+from apis.meta import OFFER, Manifest, text_at
 from manager.kube.interfaces import Cluster
 from manager.kube.permissions import review_status
 from manager.kube.resources import RBAC_RESOURCES
-from policy.permits.approval.requester import bindings_of, may_request
+from policy.permits.approval.requester import REQUEST, Permission, Standing, binders_of, bindings_of, refusal
 from policy.permits.permissions.roles import Binding
 
 
-async def is_permitted(cluster: Cluster, permit: Manifest) -> bool:
-    """Whether the name and the groups in `spec.requester` may create the permit."""
-    requester = permit["spec"]["requester"]
-    return await _allowed_by_rbac(cluster, permit) or await by_another_authorizer(
-        cluster, permit, {"username": requester["name"]} | requester
-    )
+async def request_refusal(cluster: Cluster, permit: Manifest) -> str:
+    """Why the name and the groups in `spec.requester` may not create the permit. Empty if they may."""
+    requester, template, metadata = permit["spec"]["requester"], permit["spec"]["template"], permit["metadata"]
+    standing = await standing_of(cluster, requester, metadata["namespace"])
+    if standing.may_request(template, metadata.get("name") or ""):
+        return ""
+    if await by_another_authorizer(cluster, permit, {"username": requester["name"]} | requester):
+        return ""
+    return refusal(permit, standing.other_offers(template))
 
 
-async def by_another_authorizer(cluster: Cluster, permit: Manifest, user: Manifest) -> bool:
-    """Whether the group `system:masters` or a webhook allows a `userInfo` to create the permit.
+async def by_another_authorizer(cluster: Cluster, permit: Manifest, user: Manifest, permission: Permission = REQUEST) -> bool:
+    """Whether the group `system:masters` or a webhook grants a `userInfo` this permission on the permit.
 
-    The answer of RBAC does not count, because it includes the bindings of permits. Only the reason names the authorizer.
+    The answer of RBAC does not count, because it includes all bindings. Only the reason names the authorizer.
     """
     metadata = permit["metadata"]
     place = {"namespace": metadata["namespace"], "name": metadata.get("name") or ""}
-    status = await access_review(cluster, user, {"verb": "create", "group": KIND.group, "resource": KIND.plural, **place})
+    action = {field: value for field, value in permission._asdict().items() if value}
+    status = await access_review(cluster, user, {"group": KIND.group, "resource": KIND.plural, **action, **place})
     return bool(status.get("allowed")) and not status.get("reason", "").startswith("RBAC:")
 
 
@@ -40,11 +45,20 @@ async def access_review(cluster: Cluster, user: Manifest, attributes: Manifest) 
     return await review_status(cluster, spec)
 
 
-async def _allowed_by_rbac(cluster: Cluster, permit: Manifest) -> bool:
-    namespace = permit["metadata"]["namespace"]
+async def standing_of(cluster: Cluster, user: Manifest, namespace: str) -> Standing:
+    """The bindings that apply in a namespace to the user with this `name` and `groups`."""
     places = {"RoleBinding": namespace, "ClusterRoleBinding": "", "ClusterRole": ""}
     local, wide, shared = await asyncio.gather(*(cluster.list(RBAC_RESOURCES[kind], place) for kind, place in places.items()))
-    bindings = bindings_of(permit["spec"]["requester"], [*local.items, *wide.items])
+    bindings = bindings_of(user, [*local.items, *wide.items])
     names = {role.name for role in (Binding.of(each).role for each in bindings) if role.kind == "Role"}
     roles = await asyncio.gather(*(cluster.get(RBAC_RESOURCES["Role"], namespace, name) for name in names))
-    return may_request(permit["metadata"].get("name") or "", bindings, [*filter(None, roles), *shared.items])
+    binders = sorted({binder for each in bindings for binder in binders_of(each)})
+    templates = await asyncio.gather(*(_offered_template(cluster, binder) for binder in binders))
+    offers = {binder: template for binder, template in zip(binders, templates, strict=True) if template}
+    return Standing(bindings, [*filter(None, roles), *shared.items], offers)
+
+
+async def _offered_template(cluster: Cluster, binder: str) -> str:
+    kind = globaltenantresource.KIND
+    found = await cluster.get(await cluster.resource(kind.api_version, kind.kind), "", binder, metadata=True)
+    return text_at(found or {}, "metadata", "annotations", OFFER)

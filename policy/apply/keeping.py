@@ -2,11 +2,10 @@
 
 from apis.intent import Deletion
 from apis.kind import Parent
-from apis.meta import Manifest
+from apis.meta import OFFER, Manifest
 from apis.problems import Blocked, Invalid
 from apis.reasons import Reason
 from policy.apply.field_managers import deploying_tool
-from policy.apply.offer import OFFER
 from policy.plan.deletion import lacks_finalizer
 
 

@@ -1,14 +1,17 @@
 """The template that `copyhold permit offer` writes, and the GlobalTenantResource that binds its requesters and reviewers."""
 
 import json
+import math
 import re
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from apis.copyhold import globalresourcepermittemplate, globaltenantresource
+from apis.copyhold.duration import extended_seconds
+from apis.copyhold.permittemplate import DEFAULT_LIMIT
 from apis.copyhold.subject import SubjectKind
 from apis.kind import Parent
-from apis.meta import ACCOUNTS_NAMESPACE, GROUP, RBAC, Key, Manifest
+from apis.meta import ACCOUNTS_NAMESPACE, GROUP, OFFER, RBAC, Key, Manifest
 from apis.selector import Requirement, Selector
 from apis.values import value_class
 from policy.apply.ordering import Order
@@ -18,9 +21,6 @@ from policy.tenancy import NAME_LABEL
 
 TEMPLATE = globalresourcepermittemplate.KIND
 BINDER = globaltenantresource.KIND
-
-OFFER = f"{GROUP}/offer"
-"""The annotation of both objects, with the name of the template. `copyhold delete` deletes them together."""
 
 REQUESTER_ROLE = "copyhold-permit-requester"
 REVIEWER_ROLE = "copyhold-permit-reviewer"
@@ -51,7 +51,7 @@ class Offer:
     requesters: tuple[Subject, ...] = ()
     approvers: tuple[Subject, ...] = ()
     automatic: tuple[Subject, ...] = ()  # they need no approval
-    max_duration: str = "1h"
+    max_duration: str = DEFAULT_LIMIT
     keep_for: str = "90d"
     fail_safe: bool = False
     cluster_wide: bool = False  # the namespaces are then only the place of the requests
@@ -65,6 +65,16 @@ class Offer:
     def reach(self) -> str:
         """Where the role applies, as text."""
         return "the whole cluster" if self.cluster_wide else self.places
+
+    @property
+    def limit(self) -> str:
+        """The longest access, as text."""
+        return "any time" if math.isinf(self.seconds) else self.max_duration or DEFAULT_LIMIT
+
+    @property
+    def seconds(self) -> float:
+        """The longest access."""
+        return extended_seconds(self.max_duration or DEFAULT_LIMIT) or math.inf
 
     @property
     def eligible(self) -> list[Subject]:

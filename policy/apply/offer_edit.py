@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from apis.copyhold.duration import extended_seconds
 from apis.problems import Invalid
 from apis.reasons import Reason
 from apis.selector import Selector
@@ -35,6 +34,7 @@ class OfferFlags:
     max_duration: str | None = None
     fail_safe: bool | None = None
     cluster_wide: bool | None = None
+    allows_lasting: bool = False
 
 
 def new_offer(flags: OfferFlags, default_namespace: str) -> Offer:
@@ -154,11 +154,7 @@ def gains(before: Offer, after: Offer) -> Iterator[str]:
     for text, (old, new) in lists.items():
         if added := sorted(set(new) - set(old)):
             yield f"{text} {listed(added)}, in {after.reach}"
-    if _seconds(after) > _seconds(before):
-        yield f"access for more than {before.max_duration}, up to {after.max_duration or 'any time'}"
+    if after.seconds > before.seconds:
+        yield f"access for more than {before.limit}, up to {after.limit}"
     if before.fail_safe and not after.fail_safe:
-        yield "access that continues while the controller is down"
-
-
-def _seconds(offer: Offer) -> float:
-    return extended_seconds(offer.max_duration) if offer.max_duration else float("inf")
+        yield "access without a timer, if the cluster refuses its Job"

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from typing import NamedTuple
 
+from apis.copyhold.resourcepermit import TemplateKind
 from apis.intent import Deletion, Family, Group, Identity, KeyRef
 from apis.kind import Parent
 from apis.meta import Manifest, text_at
@@ -14,8 +15,10 @@ from apis.values import value_class
 from policy.account import Accounts, own_account
 from policy.defaults import IMPERSONATION
 from policy.findings.finding import Finding, Places, Urgency, kubectl
+from policy.findings.lost_templates import Loss, lost_template_notes
 from policy.kube.contents import has_data
 from policy.permits.phases.schedule import is_finished
+from policy.permits.templates.durations import longest_duration
 from policy.plan.messages.failures import some
 from policy.platforms import Preset
 from policy.rbac.generated import has_roles
@@ -42,6 +45,7 @@ class Installation:
     preset: Preset
     world: Tenancy
     records: Mapping[str, Sequence[Record]] = field(default_factory=dict)  # by UID: the inventories that `needs_records` asks for
+    losses: frozenset[Loss] = frozenset()
 
     def needs_records(self, subject: Parent) -> bool:
         """Whether a check reads the inventory of this subject."""
@@ -175,6 +179,20 @@ def _namespaces_of_secrets(parent: Parent, world: Tenancy) -> Iterator[str]:
             yield from (name for name, each in world.namespaces.items() if selector is None or selector.matches(labels_of(each)))
 
 
+def _template_lost(subject: _Subject, installed: Installation) -> Iterator[Note]:
+    if subject.parent.kind.kind in TemplateKind:
+        yield from lost_template_notes(subject.parent, installed.losses)
+
+
+def _permits_limited(subject: _Subject, _installed: Installation) -> Iterator[Note]:
+    spec = subject.parent.object.get("spec") or {}
+    if subject.parent.kind.kind in TemplateKind and not spec.get("maxDuration"):
+        yield (
+            f"its new permits and follow-ups last at most {longest_duration(spec)}.",
+            "To allow more, set spec.maxDuration now. For permits without an end, set it to 0s after the upgrade.",
+        )
+
+
 def _groups(parent: Parent) -> Sequence[Group]:
     try:
         return parent.intent().groups if parent.kind.is_parent and not parent.traits.temporary else ()
@@ -190,4 +208,6 @@ _CHECKS = (
     _data_waits,
     _annotations_lost,
     _parameters_refused,
+    _template_lost,
+    _permits_limited,
 )

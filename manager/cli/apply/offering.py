@@ -20,7 +20,7 @@ from manager.client.inspect.planner import Planner
 from manager.dryrun.user_reads import Unreadable
 from policy.apply.field_managers import after_apply
 from policy.apply.live_offer import check_from_offer, edited_fields, offer_in, with_edits, without_old_automation
-from policy.apply.offer import REQUESTER_ROLE, REVIEWER_ROLE, TEMPLATE, Offer, binder_of, offer_binder, offer_template
+from policy.apply.offer import TEMPLATE, Offer, binder_of, offer_binder, offer_template
 from policy.apply.offer_edit import REMOVE, OfferFlags, edited_offer, gains, listed, new_offer
 
 
@@ -39,7 +39,7 @@ async def offer_role(session: Session, flags: OfferFlags, options: Options, *, r
     """Apply or print the objects of an offer, and return the exit code."""
     draft = await _draft(session, flags, options, replaces=replaces)
     offer = draft.offer
-    warnings = await _check(session.planner, draft, offline=False)
+    warnings = await _check(session.planner, draft, flags, offline=False)
     if exports:
         if draft.before is not None and not replaces:
             say(f"copyhold: note: the output includes the live offer {offer.name} of {session.server}, with {offer.places}")
@@ -66,7 +66,7 @@ async def export_offer(flags: OfferFlags, options: Options) -> int:
     """Print the objects of an offer without reading a cluster, and return the exit code."""
     async with without_cluster() as planner:
         draft = _new_draft(planner, flags, options)
-        warn(await _check(planner, draft, offline=True))
+        warn(await _check(planner, draft, flags, offline=True))
         say("copyhold: note: no cluster is read: the role and the namespaces are not checked, and a live offer is not included")
         await export_from(planner, draft.parents, options)
     return 0
@@ -108,11 +108,11 @@ async def _draft(session: Session, flags: OfferFlags, options: Options, *, repla
     return _Draft(offer, parents, before, kept, reset)
 
 
-async def _check(planner: Planner, draft: _Draft, *, offline: bool) -> list[str]:
+async def _check(planner: Planner, draft: _Draft, flags: OfferFlags, *, offline: bool) -> list[str]:
     offer, before = draft.offer, draft.before
     for parent in draft.parents:
         parent.kind.parse(parent.object)  # reports an invalid option
-    warnings = await check_offer(planner, offer, before, draft.parents[0], offline=offline)
+    warnings = await check_offer(planner, offer, before, draft.parents[0], offline=offline, allows_lasting=flags.allows_lasting)
     added = {*offer.eligible, *offer.approvers} - ({*before.eligible, *before.approvers} if before else set())
     if literal := sorted(each for each in added if each.name.endswith(REMOVE)):
         warnings.append(plain(f"this run defines the whole offer, so the hyphen is part of the name in {listed(literal)}"))
@@ -124,17 +124,13 @@ async def _check(planner: Planner, draft: _Draft, *, offline: bool) -> list[str]
 def _summary(draft: _Draft) -> Iterator[PlanLine]:
     offer = draft.offer
     people = {"request": offer.requesters, "approve": offer.approvers, "automatic": offer.automatic}
-    roles = f"{REQUESTER_ROLE} and {REVIEWER_ROLE}" if offer.approvers else REQUESTER_ROLE
     yield PlanLine(f"Offer {offer.name}", "bold")
-    yield row("role", f"ClusterRole {offer.role} in {offer.reach}, for up to {offer.max_duration or 'any time'}", "")
+    yield row("role", f"ClusterRole {offer.role} in {offer.reach}, for up to {offer.limit}", "")
     if offer.cluster_wide:
         yield row("where", f"users request and review it in {offer.places}, which does not limit the access", "yellow")
     yield from (row(verb, listed(subjects), "") for verb, subjects in people.items() if subjects)
     if offer.keep_for:
-        yield row(
-            "records", f"each request needs a reason, and is kept for {offer.keep_for}, unless its namespace is deleted", ""
-        )
-    yield row("note", f"the bindings of {roles} also apply to the other permit templates in these namespaces", "dim")
+        yield row("records", f"each request needs a reason, and is kept for {offer.keep_for}", "")
     yield from _changes(draft)
     yield PlanLine("")
 

@@ -62,11 +62,18 @@ def _subjects_option(flag: str, name: str, text: str) -> Callable[[Callable[...,
 @_subjects_option("--approvers", "approvers", "Who may approve a request. No user can approve their own.")
 @_subjects_option("--auto", "automatic", "Who gets the role without an approval, such as an on-call group.")
 @click.option("--max-duration", type=length, metavar="DURATION", help="The longest access. Default for a new offer: 1h.")
-@click.option("--fail-safe/--no-fail-safe", default=None, help="Let Kubernetes end the access even if Copyhold does not run.")
+@click.option(
+    "--fail-safe/--no-fail-safe", default=None, help="Fail a permit whose timer is refused, instead of granting it without one."
+)
 @click.option(
     "--cluster-wide/--no-cluster-wide",
     default=None,
     help="Grant the role in the whole cluster, as a role for Nodes needs. -n then only says where users request it.",
+)
+@click.option(
+    "--allow-lasting-access",
+    is_flag=True,
+    help="Offer a role that can create tokens, impersonate or write RBAC, such as edit. Its access can outlast a permit.",
 )
 @click.option("--name", default="", metavar="NAME", help="The name of the template. Default: the name of the role.")
 @click.option("--replace", is_flag=True, help="Replace the options of an earlier run. Active permits continue.")
@@ -86,6 +93,7 @@ def offer(
     max_duration: str | None,
     fail_safe: bool | None,
     cluster_wide: bool | None,
+    allow_lasting_access: bool,
     name: str,
     replace: bool,
     export: bool,
@@ -103,11 +111,11 @@ def offer(
 
     \b
     Examples:
-      copyhold permit offer edit -n shop --to devs --approvers sre --max-duration 4h
-      copyhold permit offer copyhold-incident -l stage=prod --auto oncall --fail-safe
+      copyhold permit offer copyhold-incident -n shop --to devs --approvers sre --max-duration 4h
+      copyhold permit offer admin -l stage=prod --auto oncall --allow-lasting-access
       copyhold permit offer view -n shop,billing --to user:ann --approvers user:bob --export
       copyhold permit offer node-reader -n ops --cluster-wide --to sre --approvers leads
-      copyhold permit offer edit --to qa,devs- --max-duration 2h
+      copyhold permit offer view --to qa,devs- --max-duration 2h
 
     \b
     Exit codes:
@@ -130,7 +138,8 @@ def offer(
         raise click.UsageError(f"{name!r} cannot name the template: set --name to up to {_LONGEST_NAME} of a-z, 0-9 and -")
     options = Options(namespace="", **given)
     labels = None if selector is None else namespace_selector(selector, instead="-n")
-    flags = OfferFlags(name, role, namespaces, labels, requesters, approvers, automatic, max_duration, fail_safe, cluster_wide)
+    people = requesters, approvers, automatic
+    flags = OfferFlags(name, role, namespaces, labels, *people, max_duration, fail_safe, cluster_wide, allow_lasting_access)
     has_cluster = not local and (options.kubeconfig is not None or options.context is not None or has_kubeconfig())
 
     async def work() -> int:

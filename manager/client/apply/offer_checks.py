@@ -20,17 +20,23 @@ from policy.tenancy import NAME_LABEL, is_reserved, labels_of, reserved_namespac
 
 INCIDENT_ROLE = "copyhold-incident"
 
-_LASTING = (Risk.ESCALATE, Risk.GRANTS, Risk.SECRETS)
+_LASTING = {
+    Risk.ESCALATE: "create ServiceAccount tokens, impersonate or escalate",
+    Risk.GRANTS: "write roles, bindings or permit templates, or review permits",
+}
 
 
-async def check_offer(planner: Planner, offer: Offer, before: Offer | None, template: Parent, *, offline: bool) -> list[str]:
+async def check_offer(
+    planner: Planner, offer: Offer, before: Offer | None, template: Parent, *, offline: bool, allows_lasting: bool
+) -> list[str]:
     """Return warnings, or raise Invalid. A fault that `before` has too is a warning, so that a run can always remove people."""
     warnings: list[str] = []
     if not offline:
+        is_new = before is None or (before.role, before.cluster_wide) != (offer.role, offer.cluster_wide)
         try:
-            warnings += await _check_role(planner, offer)
+            warnings += await _check_role(planner, offer, allows_lasting=allows_lasting or not is_new)
         except Invalid as problem:
-            if before is None or (before.role, before.cluster_wide) != (offer.role, offer.cluster_wide):
+            if is_new:
                 raise
             warnings.append(str(problem))
     added = set(offer.namespaces) - set(before.namespaces if before else ())
@@ -54,7 +60,7 @@ async def check_offer(planner: Planner, offer: Offer, before: Offer | None, temp
     return [*warnings, *_check_approvers(offer, template, is_new=before is None)]
 
 
-async def _check_role(planner: Planner, offer: Offer) -> list[str]:
+async def _check_role(planner: Planner, offer: Offer, *, allows_lasting: bool) -> list[str]:
     role = await planner.reader.get(RBAC_RESOURCES["ClusterRole"], "", offer.role)
     if role is None:
         raise Invalid(Reason.ABSENT, f"ClusterRole {offer.role} does not exist: correct the name, or create it")
@@ -70,13 +76,16 @@ async def _check_role(planner: Planner, offer: Offer) -> list[str]:
                 Reason.CLUSTER_SCOPED, f"ClusterRole {offer.role} grants nothing in a namespace, because {fault}: {remedy}"
             )
         warnings.append(f"a permit grants only a part of ClusterRole {offer.role}, because {fault}")
-    risks = [risk.label for risk in risks_of(rules) if risk in _LASTING]
-    if risks and (offer.role != INCIDENT_ROLE or offer.cluster_wide):
-        other = "" if offer.cluster_wide else f": for work on workloads, offer {INCIDENT_ROLE} instead"
-        warnings.append(
-            f"with the ClusterRole {offer.role}, a holder can keep access after the permit's end ({', '.join(risks)}){other}"
+    risks = risks_of(rules)
+    if (ways := [way for risk, way in _LASTING.items() if risk in risks]) and not allows_lasting:
+        fault = (
+            f"a holder of the ClusterRole {offer.role} can {', and can '.join(ways)}, and so keep access after the permit's end"
         )
-    if offer.cluster_wide and Risk.WORKLOADS in risks_of(rules):
+        other = "" if offer.cluster_wide else f"for work on workloads, offer {INCIDENT_ROLE} instead; "
+        raise Invalid(Reason.INVALID, f"{fault}: {other}to offer this role, add --allow-lasting-access")
+    if Risk.SECRETS in risks and not ways and (offer.role != INCIDENT_ROLE or offer.cluster_wide):
+        warnings.append(f"with the ClusterRole {offer.role}, a holder can copy Secrets, which stay valid after the permit's end")
+    if offer.cluster_wide and Risk.WORKLOADS in risks:
         warnings.append(f"with the ClusterRole {offer.role}, a holder can run Pods in kube-system, and so control the cluster")
     return warnings
 

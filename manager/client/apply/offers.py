@@ -4,12 +4,12 @@ from collections.abc import Sequence
 
 from apis.intent import Identity
 from apis.kind import Parent
-from apis.meta import Key, Manifest
+from apis.meta import OFFER, Key, Manifest
 from manager.client.apply.session import Session
 from manager.client.inspect.gathering import objects_of
 from manager.kube.resources import SERVICE_ACCOUNTS
 from policy.account import named_account
-from policy.apply.offer import BINDER, OFFER, TEMPLATE, account_key, binder_of, is_part_of
+from policy.apply.offer import BINDER, TEMPLATE, account_key, binder_of, is_part_of
 from policy.rbac.generated import is_generated
 
 

@@ -18,6 +18,8 @@ from manager.kube.resources import NAMESPACES, RBAC_RESOURCES
 from manager.reconcile.storage.inventory import Inventory
 from policy.apply.field_managers import ARGO_CD, deploying_tool
 from policy.findings.before_upgrade import Installation
+from policy.findings.lost_templates import Loss, losses, offers_among
+from policy.permits.permissions.roles import BINDINGS, ROLES
 from policy.platforms import NO_PRESET, UNSET
 from policy.published_settings import combine
 from policy.settings import assumed_settings
@@ -75,7 +77,20 @@ async def _installation(cluster: ApiCluster, subjects: Sequence[Parent]) -> tupl
     for parent in wanted:
         with suppress(Forbidden, Gone, Blocked):  # the report says that the check is incomplete
             records[parent.uid] = list((await Inventory.load(cluster, parent)).records.values())
-    return replace(installed, records=records), len(records) == len(wanted) and namespaces.is_complete and not world.unknown
+    lost = await _losses(cluster, subjects)
+    is_fully_read = len(records) == len(wanted) and namespaces.is_complete and not world.unknown and lost is not None
+    return replace(installed, records=records, losses=lost or frozenset()), is_fully_read
+
+
+async def _losses(cluster: ApiCluster, subjects: Sequence[Parent]) -> frozenset[Loss] | None:
+    """None if the user may not list all roles and bindings. They are read only if there is an offer."""
+    if not (offers := offers_among(subjects)):
+        return frozenset()
+    lists = {kind: await _list(cluster, resource) for kind, resource in RBAC_RESOURCES.items()}
+    if not all(each.is_complete for each in lists.values()):
+        return None
+    bindings, roles = ([each for kind in kinds for each in lists[kind].objects] for kinds in (BINDINGS, ROLES))
+    return losses(bindings, roles, offers)
 
 
 async def _bindings(cluster: ApiCluster, sources: Sequence[Source]) -> Visible:

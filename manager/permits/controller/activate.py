@@ -16,7 +16,7 @@ from manager.kube.resources import NAMESPACES
 from manager.permits.controller.binding_timers import finish_timers, set_timers
 from manager.permits.controller.context import Permits
 from manager.permits.controller.timers import apply_with_timers
-from manager.permits.requester import is_permitted
+from manager.permits.requester import request_refusal
 from manager.permits.snapshot import secrets
 from manager.permits.snapshot.build import Prepared, recheck_snapshot
 from manager.permits.snapshot.compare import describe_growth
@@ -28,7 +28,6 @@ from manager.reconcile.state import WHOLE, ParentState
 from manager.reconcile.storage.inventory import without_inventory
 from policy.kube.timestamps import parse_time
 from policy.permits.approval.approvals import recheck
-from policy.permits.approval.requester import refusal
 from policy.permits.approval.terms import objection, start_objection
 from policy.permits.errors import Refused
 from policy.permits.exceptions.preview import without_creates
@@ -77,9 +76,9 @@ async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, s
     if isinstance(present, str):
         message = f"{present}, and then run `copyhold permit retry`"
         return StepOutcome(*manager_steps.fail(status, str(Reason.TEMPLATE_RESOLUTION_FAILED), message, now))
-    requester = parent.object["spec"]["requester"]
-    if not requester["seal"].get("external") and not await is_permitted(ctx.cluster, parent.object):
-        message = f"{refusal(requester, parent.namespace)}, and then run `copyhold permit retry`"
+    is_external = parent.object["spec"]["requester"]["seal"].get("external")
+    if not is_external and (refusal := await request_refusal(ctx.cluster, parent.object)):
+        message = f"{refusal}, and then run `copyhold permit retry`"
         return StepOutcome(*manager_steps.fail(status, REQUESTER_NOT_PERMITTED, message, now))
     try:
         recheck(parent.object)

@@ -6,9 +6,9 @@ from apis.meta import GROUP, Manifest
 from apis.values import value_class
 from manager.controller.cache import Cache
 from manager.kube.interfaces import Cluster
-from manager.permits.requester import access_review, by_another_authorizer, is_permitted
+from manager.permits.requester import access_review, by_another_authorizer, request_refusal, standing_of
 from manager.permits.validation.template import KINDS
-from policy.permits.approval.requester import refusal
+from policy.permits.approval.requester import APPROVE, approval_refusal
 from policy.permits.errors import Refused
 
 
@@ -47,9 +47,27 @@ class Lookups:
         return bool((await access_review(self.cluster, user, attributes)).get("allowed"))
 
     async def is_external(self, permit: Manifest, user: Manifest) -> bool:
-        """Whether only the `extra` of a login allows the request. Raises Refused (403) if only access from a permit allows it."""
-        if await is_permitted(self.cluster, permit):
+        """Whether only the `extra` of a login allows the request. Raises Refused (403) if no binding that counts allows it."""
+        refusal = await request_refusal(self.cluster, permit)
+        if not refusal:
             return False
         if user.get("extra") and await by_another_authorizer(self.cluster, permit, user):
             return True
-        raise Refused(403, refusal(permit["spec"]["requester"], permit["metadata"]["namespace"]))
+        raise Refused(403, refusal)
+
+    async def requestable(self, templates: list[Manifest], probe: Manifest, actor: Manifest, user: Manifest) -> list[Manifest]:
+        """The templates without those that a user can request only with the bindings of other offers."""
+        standing = await standing_of(self.cluster, actor, probe["metadata"]["namespace"])
+        if not standing.offers or await by_another_authorizer(self.cluster, probe, user):
+            return templates
+        return [each for each in templates if standing.may_request({"kind": each["kind"], "name": each["metadata"]["name"]}, "")]
+
+    async def check_approver(self, permit: Manifest, actor: Manifest, user: Manifest) -> None:
+        """Raise Refused (403) if a reviewer may write the status only through the offer of another template."""
+        template, metadata = permit["spec"]["template"], permit["metadata"]
+        standing = await standing_of(self.cluster, actor, metadata["namespace"])
+        offers = standing.other_offers(template)
+        if not offers or standing.may_approve(template, metadata["name"]):
+            return
+        if not await by_another_authorizer(self.cluster, permit, user, APPROVE):
+            raise Refused(403, approval_refusal(permit, actor, offers))

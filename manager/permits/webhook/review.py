@@ -1,7 +1,7 @@
 """Handles the AdmissionReviews for permits and permit templates. Any of these requests can be denied. Otherwise:
 
 - CREATE of a permit: `spec.requester` is set to the user that the API server authenticated, and is signed. The user's permission
-to request must not come from another permit (`approval.requester`). A dry run with the annotation
+  to request must not come from a permit or another offer (`approval.requester`). A dry run with the annotation
   `copyhold.dev/list-templates` returns the templates that the user can request instead.
 - UPDATE of a permit's annotation `copyhold.dev/transition`: the request is authorized and signed (`phases.annotation`).
 - UPDATE of a permit's status: the status becomes the result of `phases.lifecycle.apply_request`. Only the fields that
@@ -147,7 +147,11 @@ class PermitAdmission:
         if not request.get("dryRun"):
             raise Refused(422, f"metadata.annotations[{LIST_TEMPLATES}] is valid only in a dry run: remove it")
         spec_of(request["object"])
-        found = await asyncio.to_thread(offers, await self._lookups.templates(request["namespace"]), request["namespace"])
+        namespace, user = request["namespace"], request.get("userInfo") or {}
+        found = await asyncio.to_thread(offers, await self._lookups.templates(namespace), namespace)
+        found = await self._lookups.requestable(
+            found, {"metadata": {"namespace": namespace}}, actor_of(user, self._platform), user
+        )
         return _allow(request, {"/spec/params": {"templates": found}})
 
     async def _annotate(self, request: Manifest) -> Manifest:
@@ -218,6 +222,9 @@ class PermitAdmission:
         change = await self._apply(permit, wanted, actor, now)
         status = change.status  # also without a transition, because values that are equal in Python may differ in JSON
         if change.step is not None:
+            is_open = wanted["phase"] == Phase.APPROVED and status["request"]["approvals"].get("approvers") is None
+            if is_open and self._optional_lookups is not None:  # a reviewer whom `approvers` names needs no binding of their own
+                await self._optional_lookups.check_approver(permit, actor, request["userInfo"])
             sign = None if request.get("dryRun") else self._sign
             written = partial(append, status, permit["metadata"]["uid"], change.step, now, sign)
             status = await asyncio.to_thread(written)

@@ -4,14 +4,17 @@ from dataclasses import replace
 
 import pytest
 
+from apis.copyhold import globalresourcepermittemplate
 from apis.kind import Parent, find
 from apis.stakater import V2
 from policy.account import Accounts
 from policy.defaults import IMPERSONATION
 from policy.findings.before_upgrade import Installation, upgrade_findings
+from policy.findings.lost_templates import losses
 from policy.platforms import NO_PRESET, detected_preset
 from policy.tenancy import tenancy
 from policy.upgrade.settings import needs_upgrade
+from tests.policy.permits.test_requester import BOTH, binding, created_by, rbac
 from tests.support.build import ME, parent, record, want
 from tests.support.policy.tenancy import space, tenant
 from tests.support.stage import config_map, group
@@ -119,3 +122,27 @@ def test_a_copy_with_keys_loses_its_annotations(fields, listed):
     source = {"apiVersion": "v1", "kind": "Secret", "namespace": "platform", "name": "ca"} | fields
     found = notes(parent(spec={"resources": [group(namespacedItems=[source])]}))
     assert ["additionalMetadata" in each for each in found] == [True] * listed
+
+
+def permit_template(namespaces=("*",), **spec):
+    manifest = {"metadata": {"name": "admin", "uid": ME}, "spec": spec, "status": {"namespaces": list(namespaces)}}
+    kind = globalresourcepermittemplate.KIND
+    return Parent(kind, manifest | {"apiVersion": kind.api_version, "kind": kind.kind})
+
+
+def test_the_people_of_an_offer_are_listed_with_the_binding_that_keeps_another_template():
+    roles = [rbac("ClusterRole", f"copyhold-permit-{word}", rules=BOTH["rules"]) for word in ("requester", "reviewer")]
+    people = [(roles[0], "Group", "devs"), (roles[0], "User", "editor"), (roles[1], "User", "bob")]
+    bindings = [*(created_by("offer-view", binding(*each)) for each in people), binding(BOTH, "User", "editor")]
+    installed = replace(PRODUCTION, losses=losses(bindings, [*roles, BOTH], {"offer-view": "view"}))
+
+    requesting, approving = notes(permit_template(maxDuration="1h"), installed=installed)
+    assert "group devs can no longer request it in ci" in requesting
+    assert "--clusterrole=copyhold-permit-requester --group=devs -n ci`" in requesting
+    assert "--clusterrole=copyhold-permit-reviewer --user=bob -n ci`" in approving
+    assert notes(permit_template(maxDuration="1h", approvals={"approvers": []}), installed=installed) == [requesting]
+    assert notes(permit_template(["other"], maxDuration="1h"), installed=installed) == []
+
+
+def test_a_permit_template_without_a_limit_is_listed():
+    assert "last at most 8h" in notes(permit_template(defaultDuration="8h"))[0]

@@ -2,8 +2,8 @@
 
 import pytest
 
-from apis.meta import GROUP
-from policy.apply.offer import OFFER, Offer, offer_binder, offer_template
+from apis.meta import GROUP, OFFER
+from policy.apply.offer import Offer, offer_binder, offer_template
 from policy.findings.collect import findings
 from policy.findings.upgrade import application_findings, role_findings
 from policy.kube.argocd import COMPARE_OPTIONS, TRACKING_ID

@@ -1,9 +1,9 @@
-"""The requester's permission to create permits must not come from a permit."""
+"""The requester's permission to create permits must not come from a permit, or from the offer of another template."""
 
 import pytest
 
-from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, PARENT_PREFIX, Manifest
-from policy.permits.approval.requester import bindings_of, may_request
+from apis.meta import ACCOUNT_PREFIX, ACTIVE_UNTIL_PREFIX, MANAGED, ORIGIN_PREFIX, PARENT_PREFIX, Manifest
+from policy.permits.approval.requester import Standing, binders_of, bindings_of
 from policy.ssa.origin import PERMIT_MANAGER
 from tests.policy.permits.build import ALICE, BOT, UID
 
@@ -34,6 +34,16 @@ def granted(manifest: Manifest) -> Manifest:
     return manifest | {"metadata": metadata | marks}
 
 
+def created_by(parent: str, manifest: Manifest) -> Manifest:
+    """A RoleBinding as a target of a GlobalTenantResource."""
+    metadata = manifest["metadata"]
+    target = f"RoleBinding.rbac.authorization.k8s.io/{metadata['namespace']}/{metadata['name']}"
+    origin = {f"{ORIGIN_PREFIX}{UID}": f"{target} created Object GlobalTenantResource//{parent}"}
+    return manifest | {"metadata": metadata | {"labels": {MANAGED: "true"}, "annotations": origin}}
+
+
+VIEW, ADMIN = ({"kind": "GlobalResourcePermitTemplate", "name": name} for name in ("view", "admin"))
+BOTH = rbac("Role", "both", rules=[CREATE, CREATE | {"resources": ["resourcepermits/status"], "verbs": ["patch"]}])
 ROLE = rbac("Role", "requester", rules=[CREATE])
 PART = rbac("ClusterRole", "part", {"to": "edit"}, rules=[CREATE])
 EDIT = rbac("ClusterRole", "edit", rules=[CREATE], aggregationRule=AGGREGATION)
@@ -59,7 +69,37 @@ EDIT = rbac("ClusterRole", "edit", rules=[CREATE], aggregationRule=AGGREGATION)
     ],
 )
 def test_only_lasting_bindings_and_roles_count(bindings: list[Manifest], roles: list[Manifest], allowed: bool) -> None:
-    assert may_request("incident", bindings_of(ALICE, bindings), roles) == allowed
+    assert Standing(bindings_of(ALICE, bindings), roles, {}).may_request(ADMIN, "incident") == allowed
+
+
+@pytest.mark.parametrize(
+    ("bindings", "template", "allowed"),
+    [
+        ([created_by("offer-view", binding(BOTH))], VIEW, True),
+        ([created_by("offer-view", binding(BOTH))], ADMIN, False),
+        ([created_by("offer-view", binding(BOTH))], VIEW | {"kind": "ResourcePermitTemplate"}, False),
+        ([created_by("offer-view", binding(BOTH)), binding(BOTH)], ADMIN, True),
+        ([created_by("offer-admin", binding(BOTH))], VIEW, True),  # only its name is that of an offer
+    ],
+)
+def test_the_bindings_of_an_offer_count_only_for_its_template(bindings, template, allowed):
+    standing = Standing(bindings, [BOTH], {"offer-view": "view"})
+    assert standing.may_request(template, "") == standing.may_approve(template, "incident") == allowed
+
+
+@pytest.mark.parametrize(
+    ("resource", "verb", "allowed"),
+    [("resourcepermits/status", "update", True), ("*/status", "patch", True), ("*", "*", True), ("resourcepermits", "*", False)],
+)
+def test_an_approval_needs_the_status(resource, verb, allowed):
+    role = ROLE | {"rules": [CREATE | {"resources": [resource], "verbs": [verb]}]}
+    assert Standing([binding(role)], [role], {}).may_approve(ADMIN, "incident") == allowed
+
+
+def test_a_copied_origin_names_no_parent():
+    original = created_by("offer-view", binding(ROLE))
+    assert list(binders_of(original)) == ["offer-view"]
+    assert not list(binders_of(original | {"metadata": original["metadata"] | {"name": "copy"}}))
 
 
 def test_a_service_account_is_found_by_its_kind_and_by_its_user_name() -> None:

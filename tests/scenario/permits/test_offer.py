@@ -34,7 +34,8 @@ class Terminal:
         return self.result.output
 
     def offer(self, words, code=0, role="edit"):
-        return self.run(f"permit offer {role} --name {self.name} --timeout 30 {words}", code)
+        flag = "--allow-lasting-access" if role == "edit" else ""
+        return self.run(f"permit offer {role} --name {self.name} --timeout 30 {flag} {words}", code)
 
     def request(self, user, group, more=""):
         """The API server enforces a new binding after a moment."""
@@ -54,11 +55,14 @@ def terminal(permits, server, tmp_path):
 def test_an_offer_is_requested_approved_and_deleted(permits, terminal):
     stage, shop, name = permits.stage, terminal.shop, terminal.name
     words = f"-n {shop} --to devs --approvers sre --max-duration 4h"
-    assert "offer copyhold-incident instead" in terminal.offer(f"{words} --dry-run")
+    refusal = terminal.run(f"permit offer edit --name {name} {words} --yes", 1)
+    assert "offer copyhold-incident instead; to offer this role, add --allow-lasting-access" in refusal
     assert generated(stage) == []
     output = terminal.offer(f"{words} --yes")
     assert "no reviewer role" not in output
     assert output.endswith(f'copyhold permit request {name} -n {shop} --reason "REASON"\n')
+
+    terminal.run(f"permit offer edit --name {name} --to qa --dry-run")
 
     terminal.request("ann", "devs")
     permit = permits.reaches(ref(VERSION, "ResourcePermit", stage.name("p"), shop), "Requested")
@@ -86,6 +90,36 @@ def test_an_offer_is_requested_approved_and_deleted(permits, terminal):
     bindings = stage.api.list(f"{RBAC}/v1", "RoleBinding", shop).expect(200).body["items"]
     assert not [each for each in bindings if name in each["metadata"]["name"]]
     assert stage.read(permit)["status"]["phase"] == "Expired"
+
+
+@pytest.mark.essential
+def test_the_people_of_an_offer_cannot_request_or_approve_another_template(permits, terminal):
+    stage, shop, devs, sre = permits.stage, terminal.shop, ("devs",), ("sre",)
+    admin = permits.global_template("admin")
+    named = permits.template("named", approvals={"approvers": [{"kind": "Group", "name": "sre"}]})
+    terminal.offer(f"-n {shop} --to devs --approvers sre --yes", role="copyhold-incident")
+    terminal.request("ann", "devs")
+
+    for template in (admin, named):
+        refusal = permits.ask(template, by="ann", groups=devs).expect(403).body["message"]
+        assert f"may request only the offered template {terminal.name} in" in refusal
+    listed = terminal.run(f"permit templates -n {shop} --as ann --as-group devs")
+    assert terminal.name in listed
+    assert stage.name("admin") not in listed
+    assert "copyhold-permit-requester" in terminal.run(
+        f"permit request {stage.name('admin')} -n {shop} --as ann --as-group devs", 3
+    )
+
+    first, second = permits.asked(admin), permits.asked(admin)
+    refusal = permits.patch(first, by="bob", groups=sre, phase="Approved").expect(403).body["message"]
+    assert "a binding to the ClusterRole copyhold-permit-reviewer" in refusal
+    permits.patch(second, by="bob", groups=sre, phase="Denied").expect(200)
+    permits.patch(permits.asked(named), by="bob", groups=sre, phase="Approved").expect(200)
+
+    general = permits.bound("general", "copyhold-permit-requester", "copyhold-permit-reviewer")
+    permits.ask(admin, by=general, groups=devs).expect(201)
+    permits.patch(first, by=general, groups=sre, phase="Approved").expect(200)
+    permits.patch(first, by="bob", groups=sre, phase="Expired").expect(200)
 
 
 def test_an_offer_can_be_withdrawn_while_a_permit_is_active(permits, terminal):
