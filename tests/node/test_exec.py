@@ -1,8 +1,11 @@
-"""A permit allows `kubectl exec` only while it is active."""
+"""A permit allows `kubectl exec` only while it is active, and ends without the controller."""
+
+import re
 
 import pytest
 
-from tests.node.cluster import Cluster
+from tests.docs.pages import ROOT
+from tests.node.cluster import NAMESPACE, Cluster
 from tests.node.images import BUSYBOX
 from tests.node.workload import HOME, TEMPLATE, VERSION, permit, populate
 from tests.support.api import eventually, ref
@@ -37,3 +40,22 @@ def test_exec_works_between_the_approval_and_the_end_of_a_permit(cluster: Cluste
 
     cluster.copyhold("permit", "expire", "shell", "--namespace", HOME)
     eventually(lambda: "Forbidden" in cluster.run_kubectl(EXEC).err)
+
+
+def test_the_permit_of_the_readme_ends_while_no_pod_of_copyhold_runs(cluster: Cluster) -> None:
+    cluster.install()
+    [offer] = re.findall(r"^\$ copyhold (permit offer .*)", (ROOT / "README.md").read_text(), re.MULTILINE)
+    cluster.kubectl("create namespace shop")
+    cluster.copyhold(*offer.split())
+    template, as_ann = offer.split()[2], "-n shop --as ann --as-group devs"
+    eventually(lambda: cluster.copyhold(*f"permit request {template} --name p --reason Why --duration 45s {as_ann}".split()))
+    eventually(
+        lambda: cluster.copyhold(*["permit", "approve", "p", "-n", "shop", "--yes", "--wait", "--as", "bob", "--as-group", "sre"])
+    )
+
+    cluster.kubectl(f"scale deployment/copyhold --replicas 0 --namespace {NAMESPACE}")
+    eventually(lambda: not cluster.api.list("v1", "Pod", NAMESPACE).body["items"], timeout=40)
+    assert cluster.run_kubectl(f"get pods {as_ann}").code == 0
+    eventually(lambda: "Forbidden" in cluster.run_kubectl(f"get pods {as_ann}").err, timeout=100)
+    assert cluster.kubectl("get resourcepermit p -n shop -o jsonpath={.status.phase}") == "Active"
+    assert not cluster.kubectl("get jobs,pods -n shop -o name")

@@ -1,4 +1,4 @@
-"""The five invariants of access. Each function yields the violations that it finds while the controller is idle.
+"""The six invariants of access. Each function yields the violations that it finds while the controller is idle.
 
 They compare the API server's answers with the model. From a status, they read only the phase and the condition Ready.
 """
@@ -10,6 +10,8 @@ from tests.model.access.manifests import (
     ACCOUNTS,
     CLOSED,
     GROUPS,
+    GUEST,
+    LAB,
     NETWORKING,
     OPEN,
     ROTATING,
@@ -32,7 +34,7 @@ GRANTS = {"view": VIEW, "edit": EDIT, "admin": ADMIN, "a": {"get secrets a"}, "b
 PROBES = ADMIN | {"patch resourcequotas quota"}
 """The permissions that are compared, as `VERB RESOURCE [NAME]`. A generated role may allow only the name of a target."""
 
-PLACES = (*TEAMS, ACCOUNTS)
+PLACES = (*TEAMS, ACCOUNTS, LAB)
 RESOURCES = {
     "ClusterRole": f"clusterroles.{RBAC}",
     "ClusterRoleBinding": f"clusterrolebindings.{RBAC}",
@@ -53,12 +55,12 @@ def permissions(site, world):
     effective = _effective(site)
     active = [(each, live) for each in world.permits if phase(live := read_permit(site, each)) == "Active"]
     viewers = site.read(ref(VERSION, "GlobalTenantResource", "viewers"))
-    for user, own in USERS.items():
-        grants = [(*own, True)]  # the namespace, the grant, and whether the user must have it
+    for user in (*USERS, GUEST):
+        grants = [(*USERS[user], True)] if user in USERS else []  # the namespace, the grant, and whether the user must have it
         if viewers and viewers["spec"]["resources"][0]["targets"][0]["subjects"][0]["name"] == user:
             grants.append(("blog", "view", is_ready(viewers)))
         running = [(each, live) for each, live in active if each.user == user and each.end and site.seconds() < each.end + SLACK]
-        grants += [("shop", each.grant, is_ready(live)) for each, live in running]
+        grants += [(each.namespace, each.grant, is_ready(live)) for each, live in running]
         most = {(place, probe) for place, grant, _ in grants for probe in GRANTS[grant]}
         least = {(place, probe) for place, grant, is_due in grants if is_due for probe in GRANTS[grant]}
         inherited = {("shop", probe) for each, _ in running for probe in _earlier_grants(each)}
@@ -123,12 +125,20 @@ def rotation(site, world):
             yield f"5: the Deployment of {team} has the generation {generation} instead of {workload.generation}"
 
 
-INVARIANTS = (permissions, protection, continuity, readiness, rotation)
+def records(site, world):
+    """6. A permit that was approved keeps its audit trail, also after its namespace is deleted."""
+    for each in (each for each in world.permits if each.was_approved):
+        kept = read_permit(site, each) or (site.read(ref(VERSION, "PermitRecord", each.uid)) or {}).get("permit")
+        if not kept or all(step["type"] != "Approved" for step in kept["status"]["transitions"]):
+            yield f"6: the approval of {each.name} in {each.namespace} is recorded nowhere"
+
+
+INVARIANTS = (permissions, protection, continuity, readiness, rotation, records)
 
 
 def read_permit(site, permit):
     """The stored permit, or None."""
-    return site.read(ref(VERSION, "ResourcePermit", permit.name, "shop"))
+    return site.read(ref(VERSION, "ResourcePermit", permit.name, permit.namespace))
 
 
 def phase(live):

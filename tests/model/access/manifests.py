@@ -1,4 +1,4 @@
-"""The objects of the histories. Only the team `blog` is a Tenant. All permits are requested in `shop`."""
+"""The objects of the histories. Only the team `blog` is a Tenant. The teams request their permits in `shop`."""
 
 from base64 import b64encode
 
@@ -10,6 +10,9 @@ from tests.support.stage import RBAC, VERSION, config_map
 TEAMS, ACCOUNTS, RUNNER, REVIEWER = ("shop", "blog"), "copyhold-accounts", "copyhold-runner", "reviewer"
 USERS = {f"{team}-{word}": (team, role) for team in TEAMS for word, role in (("editor", "edit"), ("admin", "admin"))}
 """The namespace and the ClusterRole of each user."""
+
+GUEST, HOST, LAB = "guest", "host", "lab"
+"""The requester and the approver of the offer `guests`, who have no other binding, and the namespace of its permits."""
 
 NETWORKING = "networking.k8s.io/v1"
 KINDS = {"NetworkPolicy", "ResourceQuota", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding", "ServiceAccount"}
@@ -27,7 +30,7 @@ OPEN = CLOSED | {"ingress": [{}]}
 def teams():
     """The namespaces, the users and the password. Each team has a runner with the permissions of its editor."""
     yield ref(VERSION, "Tenant", "blog") | {"spec": {"owners": [{"kind": "User", "name": "blog-admin"}]}}
-    for name in (*TEAMS, "tools", CANARY):
+    for name in (*TEAMS, "tools", CANARY, LAB):
         yield labelled(ref("v1", "Namespace", name), {"copyhold.dev/tenant": name} if name == "blog" else {})
     for user, (team, role) in USERS.items():
         yield role_binding(user, team, role, user)

@@ -17,6 +17,8 @@ PLOTS = (
     "apply shop-editor; sweep blog-admin; apply shop-admin",
     "distribute; label blog on; label shop on; pause blog on; rotate; label shop off; rotate",
     "offer edit; request {user} offer; offer view git; approve",
+    "invite; offer edit; visit {template}; request {user} {template}; approve host; approve",
+    "invite; visit guests; approve host; recreate; visit guests; approve host; outage 70",
     "request {user} {template}; approve; finalize {user}; wait 70",
     "request {user} {template}; approve; extend {user} {template}; approve; wait 70",
     "request {user} sandbox; approve; allow b; join {user}; extend {user} sandbox; approve; wait 70",

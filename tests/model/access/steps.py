@@ -4,15 +4,30 @@ To add a step, write a function and list the values of its arguments in `@step`.
 """
 
 import json
+from datetime import datetime, timedelta
 
 from apis.meta import PROTECTED, RESTART
 from policy.ssa.entries import PATCHER
 from tests.model.access import chart, manifests
-from tests.model.access.invariants import claims, phase, read_permit
-from tests.model.access.manifests import CANARY, CLOSED, OPEN, REVIEWER, ROTATING, RUNNER, TEAMS, TEMPLATE, USERS, labelled
+from tests.model.access.invariants import claims, permissions, phase, read_permit
+from tests.model.access.manifests import (
+    CANARY,
+    CLOSED,
+    GUEST,
+    HOST,
+    LAB,
+    OPEN,
+    REVIEWER,
+    ROTATING,
+    RUNNER,
+    TEAMS,
+    TEMPLATE,
+    USERS,
+    labelled,
+)
 from tests.model.access.site import ADMINISTRATOR
 from tests.model.access.world import DURATION, Permit, Workload
-from tests.support.api import ref
+from tests.support.api import eventually, ref
 from tests.support.manifests import manifests_in
 from tests.support.rotation import user_of
 from tests.support.stage import RBAC, VERSION, config_map
@@ -22,6 +37,7 @@ STEPS = {}
 """The function of each step, and the values of each of its arguments."""
 
 YES = f"--yes --timeout {scaled(10):.0f}"
+TTL_CONTROLLER = "system:serviceaccount:kube-system:ttl-after-finished-controller"
 NAMES, REQUESTERS, TEMPLATES = ("deny", "web"), ("blog-editor", "shop-editor"), ("sandbox", "offer", "emergency")
 
 
@@ -73,7 +89,7 @@ def rotate(site, world):
     site.put(manifests.password(world.password))
 
 
-@step(("gtr/deny", "gtr/copy", "gtr/db", "gtr/items", "gtr/viewers", "grpt/offer"))
+@step(("gtr/deny", "gtr/copy", "gtr/db", "gtr/items", "gtr/viewers", "grpt/offer", "grpt/guests"))
 def delete(site, world, name):
     site.run(ADMINISTRATOR, f"delete {name} {YES}")
     world.has_canary &= name != "gtr/db"
@@ -84,12 +100,28 @@ def offer(site, world, role, tool="command"):
     """With `git`, a tool applies the exported manifests, and prunes nothing."""
     users = ",".join(f"user:{user}" for user in REQUESTERS)
     command = f"permit offer {role} -n shop --to {users} --approvers user:{REVIEWER} --name offer --replace"
+    command += " --allow-lasting-access"
     if tool == "git":
         site.put(*manifests_in(site.run(ADMINISTRATOR, f"{command} --export").stdout))
     else:
         site.run(ADMINISTRATOR, f"{command} {YES}")
     if template := site.read(ref(VERSION, TEMPLATE, "offer")):
         world.offered = template["spec"]["resources"][0]["targets"][0]["roleRef"]["name"]
+
+
+@step()
+def invite(site, world):
+    """A second offer, for other people. Its bindings are in `shop` too, beside the other templates."""
+    site.run(ADMINISTRATOR, f"permit offer view --name guests -n shop,{LAB} --to user:{GUEST} --approvers user:{HOST} {YES}")
+
+
+@step()
+def recreate(site, world):
+    """Delete the namespace of the guest's permits, and create it again."""
+    namespace = ref("v1", "Namespace", LAB)
+    site.api.delete(namespace).expect(200, 202)
+    eventually(lambda: site.settle(2) or not site.read(namespace), timeout=60)
+    site.put(namespace)
 
 
 @step(("first", "second"))
@@ -205,6 +237,12 @@ def request(site, world, user, template):
         _request(site, world, user, template, f"request {template} --global")
 
 
+@step(("guests", *TEMPLATES))
+def visit(site, world, template):
+    """The guest requests any template. Only the offer `guests` may grant something."""
+    _request(site, world, GUEST, template, f"request {template} --global", namespace=LAB if template == "guests" else "shop")
+
+
 @step(REQUESTERS, TEMPLATES)
 def extend(site, world, user, template):
     """The follow-up has another reason."""
@@ -212,12 +250,14 @@ def extend(site, world, user, template):
         _request(site, world, user, template, f"extend {before.name}", before)
 
 
-@step()
-def approve(site, world):
-    """The reviewer approves all waiting requests. An approval covers only the role that is offered at that time."""
+@step((REVIEWER, REVIEWER, HOST))
+def approve(site, world, user=REVIEWER):
+    """A reviewer tries to approve all waiting requests. An approval covers only the role that is offered at that time."""
     for permit in world.permits:
-        if phase(live := read_permit(site, permit)) == "Requested" and _decide(site, live, "Approved"):
-            before = permit.extends
+        if phase(live := read_permit(site, permit)) == "Requested" and _decide(site, live, "Approved", user):
+            if permit.template != "guests" and (permit.user == GUEST or user == HOST):
+                continue  # the invariant of the permissions reports its access
+            before, permit.was_approved = permit.extends, True
             permit.end = max(site.seconds(), before.end if before else 0) + DURATION
             if permit.template == "offer":
                 permit.grant = world.offered
@@ -242,9 +282,14 @@ def wait(site, world, minutes):
 
 @step(("20", "70"))
 def outage(site, world, minutes):
-    """No controller runs for this time."""
+    """No controller runs for this time. The bindings of the permits must end without it."""
     site.replica.stop()
     site.replica.clock.forward(minutes=int(minutes))
+    for job in site.list("batch/v1", "Job"):  # as Kubernetes does, for Jobs that complete at once
+        ttl = timedelta(seconds=job["spec"]["ttlSecondsAfterFinished"])
+        if datetime.fromisoformat(job["metadata"]["creationTimestamp"]) + ttl <= site.replica.clock():
+            site.api.as_user(TTL_CONTROLLER, groups=["system:masters"]).delete(job, propagation="Background").expect(200)
+    eventually(lambda: not list(permissions(site, world)))
     site.upgrade(site.values)
 
 
@@ -262,14 +307,15 @@ def _workload(site, world, team, patch):
     return world.workloads.setdefault(team, Workload())
 
 
-def _request(site, world, user, template, command, before=None):
+def _request(site, world, user, template, command, before=None, namespace="shop"):
     name = f"permit{len(world.permits):02}"
-    site.run(user, f"permit {command} -n shop --name {name} --duration {DURATION}s --reason {name}")
-    if read_permit(site, permit := Permit(name, user, template, world.grant(template), before)):
+    site.run(user, f"permit {command} -n {namespace} --name {name} --duration {DURATION}s --reason {name}")
+    if live := read_permit(site, permit := Permit(name, user, template, world.grant(template), before, namespace=namespace)):
+        permit.uid = live["metadata"]["uid"]
         world.permits.append(permit)
 
 
-def _decide(site, live, decision):
-    reply = site.as_(REVIEWER).merge_patch(live, {"status": {"phase": decision}}, subresource="status")
+def _decide(site, live, decision, user=REVIEWER):
+    reply = site.as_(user).merge_patch(live, {"status": {"phase": decision}}, subresource="status")
     site.log.append(f"{decision} {live['metadata']['name']}: {reply.status} {reply.message}")
     return reply.expect(200, 403, 409, 422).status == 200

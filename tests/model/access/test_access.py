@@ -1,4 +1,4 @@
-"""The five invariants of access hold after each step of an administrator and two teams, in a default installation."""
+"""The six invariants of access hold after each step of an administrator and two teams, in a default installation."""
 
 import os
 from functools import partial
@@ -26,6 +26,8 @@ REGRESSIONS = {
     "outage_at_the_start_of_a_follow_up": f"{SANDBOX}; extend blog-editor sandbox; approve; outage 70",
     "narrowed_offer": "offer edit; request blog-editor offer; offer view git; approve",
     "finalizer": "request blog-editor emergency; approve; finalize blog-editor; unbind emergency; wait 70",
+    "two_offers": "offer view; invite; visit emergency; request blog-editor emergency; approve host; approve; outage 70",
+    "deleted_namespace": "invite; visit guests; approve host; recreate; visit guests; approve host",
     "overlooked_account": "unlimited; apply shop-editor tools/runner; harden",
     "runner_of_a_team": "apply quota shop/copyhold-runner",
     "runner_without_its_binding": "unbind emergency",

@@ -17,6 +17,9 @@ class Permit:
     extends: Permit | None = None
     end: float = 0  # in the seconds of `Site`; 0 without an approval, and after an early end
     data: frozenset[str] | None = None  # the UIDs of the claims that a follow-up must continue
+    namespace: str = "shop"
+    uid: str = ""
+    was_approved: bool = False
 
 
 @dataclass
@@ -44,7 +47,7 @@ class World:
 
     def grant(self, template):
         """What a new request gets."""
-        return {"emergency": "admin", "offer": self.offered, "sandbox": self.allowed[self.context]}[template]
+        return {"emergency": "admin", "guests": "view", "offer": self.offered, "sandbox": self.allowed[self.context]}[template]
 
     def latest(self, user, template):
         """The user's latest permit of a template, or None."""
