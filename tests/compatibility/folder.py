@@ -17,7 +17,7 @@ from click.testing import CliRunner
 
 from apis.intent import Identity
 from apis.kind import EVERY
-from apis.meta import LINEAGE_PREFIX, ORIGIN_PREFIX, ORPHAN_PREFIX
+from apis.meta import LINEAGE_PREFIX, LOCAL_PREFIX, ORIGIN_PREFIX, ORPHAN_PREFIX
 from manager.app.connect import endpoint
 from manager.app.inprocess import InProcess, OffsetClock, Wiring, in_process, rest
 from manager.app.local_webhook import LocalWebhook
@@ -29,6 +29,8 @@ from manager.permits.controller.context import PermitObserver
 from manager.render.helm.charts import Charts
 from manager.transport.client import Client
 from policy.inventory.shards import Shard, decode
+from policy.kube.velero import EXCLUDE_LABEL
+from policy.permits.revocation.fail_safe import without_timer_references
 from policy.settings import ControllerSettings
 from tests.compatibility.record_data import NAMESPACE
 from tests.support.api import Api, Manifest
@@ -116,6 +118,11 @@ def _same(stored: Manifest, live: Manifest) -> bool:
             shard = Shard(manifest["metadata"]["name"], *(manifest[key] for key in ("shard", "count", "digest", "data")))
             records = [replace(record, fields="", last_apply="") for record in decode(shard).values()]
             manifest = manifest | {"data": records, "digest": None, "metadata": manifest["metadata"] | {"generation": None}}
+        if has_timer(live):  # that apply also adds the metadata that releases before 0.5.0 did not write
+            manifest = without_timer_references(manifest)
+            for field, prefix in (("labels", EXCLUDE_LABEL), ("annotations", LOCAL_PREFIX)):
+                kept = {key: value for key, value in manifest["metadata"][field].items() if not key.startswith(prefix)}
+                manifest = manifest | {"metadata": manifest["metadata"] | {field: kept}}
         annotations = manifest["metadata"].get("annotations", {})
         annotations = {
             key: value
@@ -127,7 +134,16 @@ def _same(stored: Manifest, live: Manifest) -> bool:
             "metadata": manifest["metadata"] | {"resourceVersion": None, "managedFields": managers, "annotations": annotations},
         }
 
-    return content(stored) == content(live) and _contains(live.get("status"), stored.get("status"))
+    status = stored.get("status")
+    if stored["kind"] == "ResourcePermit" and status and "processedItems" in status:  # the payload of a binding gains its owner
+        items = [each | {"payload": None} if each["kind"] == "RoleBinding" else each for each in status["processedItems"]]
+        status = status | {"processedItems": items}
+    return content(stored) == content(live) and _contains(live.get("status"), status)
+
+
+def has_timer(target: Manifest) -> bool:
+    """Whether this is a permit's RoleBinding with the owner that 0.8.0 adds."""
+    return target["kind"] == "RoleBinding" and without_timer_references(target) != target
 
 
 def is_keep(key: str, value: str) -> bool:

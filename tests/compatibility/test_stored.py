@@ -10,7 +10,7 @@ import pytest
 
 from apis.meta import ORIGIN_PREFIX
 from manager.app.inprocess import rest
-from tests.compatibility.folder import Opened, is_keep, name, open_archive, unpack
+from tests.compatibility.folder import Opened, has_timer, is_keep, name, open_archive, unpack
 from tests.compatibility.record_data import NAMESPACE, PERMITS, binding, is_ready, parents, permit, reaches
 from tests.compatibility.recordings import each_release
 from tests.support.api import Api, Manifest, eventually, ref
@@ -36,11 +36,13 @@ async def test_an_upgrade_changes_no_content(opened: Opened) -> None:
     now = await asyncio.to_thread(lambda: [opened.api.get(each).body for each in targets])
     rewritten = [stored != live for stored, live in zip(targets, now, strict=True)]
     had_origin = list(map(_has_origin, targets))
-    needs_origin = [any("tenantresource/" in holder for holder in holders(each)) for each in targets]
+    needs_origin = [has_timer(each) or any("tenantresource/" in holder for holder in holders(each)) for each in now]
     assert list(map(_has_keep, now)) == [target["metadata"]["name"] == "orphaned" for target in targets]
-    gains_keep = [_has_keep(live) and not _has_keep(stored) for stored, live in zip(targets, now, strict=True)]
+    assert any(map(has_timer, now))
+    pairs = zip(targets, now, strict=True)
+    gains_more = [any(has(live) and not has(stored) for has in (_has_keep, has_timer)) for stored, live in pairs]
     assert rewritten == [
-        gains or (needs and not had) for gains, needs, had in zip(gains_keep, needs_origin, had_origin, strict=True)
+        gains or (needs and not had) for gains, needs, had in zip(gains_more, needs_origin, had_origin, strict=True)
     ]
     assert list(map(_has_origin, now)) == [needs or had for needs, had in zip(needs_origin, had_origin, strict=True)]
     assert len(controller.states) == len(parents()) + len(PERMITS)

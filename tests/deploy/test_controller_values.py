@@ -1,6 +1,7 @@
 """The chart values for the controller's Pods, its ServiceAccount and its permissions."""
 
 import shutil
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -88,18 +89,19 @@ def test_without_the_limit_the_controller_has_the_permissions_of_the_test_fixtur
     assert not {each["metadata"]["name"] for each in rendered} & {each["metadata"]["name"] for each in CONTROLLER_POLICIES}
 
 
-def test_the_policy_for_targets_confines_each_write_to_a_common_kind() -> None:
+def test_a_policy_confines_each_write_to_a_common_kind() -> None:
     role = next(yaml.safe_load_all((FOLDER / "role-permits.yaml").read_text()))
-    operations = {"patch": "UPDATE", "delete": "DELETE"}
-    writes = [
-        (rule["apiGroups"], rule["resources"], [operations[verb] for verb in rule["verbs"] if verb != "get"])
+    operations = {"create": "CREATE", "patch": "UPDATE", "delete": "DELETE"}
+    writes = {
+        (group, resource, operations[verb])
         for rule in role["rules"][1:]
-        if rule["verbs"] != ["bind"]
-    ]
-    policy = named(CONTROLLER_POLICIES, "ValidatingAdmissionPolicy", "copyhold-controller-targets")
-    assert [
-        (rule["apiGroups"], rule["resources"], rule["operations"]) for rule in policy["spec"]["matchConstraints"]["resourceRules"]
-    ] == writes
+        for group, resource, verb in product(rule["apiGroups"], rule["resources"], set(rule["verbs"]) - {"get", "bind"})
+    }
+    policies = (
+        named(CONTROLLER_POLICIES, "ValidatingAdmissionPolicy", f"copyhold-controller-{word}") for word in ("targets", "timers")
+    )
+    rules = (rule for policy in policies for rule in policy["spec"]["matchConstraints"]["resourceRules"])
+    assert {each for rule in rules for each in product(rule["apiGroups"], rule["resources"], rule["operations"])} == writes
 
 
 @pytest.mark.soak

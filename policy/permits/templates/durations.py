@@ -49,5 +49,5 @@ def data_refusal(spec: Manifest, asked: str | None, data: Iterable[Key | str]) -
         return ""
     return (
         f"spec.duration: the end of the permit deletes {some(names)} with all data, and neither the request nor its template "
-        f"sets a duration: request at most {DEFAULT_LIMIT} with --duration, or ask the template's author to set maxDuration"
+        f"sets a duration: request a duration of at most {DEFAULT_LIMIT}, or ask the template's author to set maxDuration"
     )

@@ -45,6 +45,7 @@ def test_status_names_the_parents_that_would_stop_and_the_data_that_would_wait(a
         found = notes(opened)
 
     assert "Add `serviceAccount: {name: copyhold-runner}` to its spec" in found.pop("unnamed")
+    assert "last at most 1h" in found.pop("endless")
     if archive == "installation":  # the production values have the limit and the confirmations
         assert found == {}
         return

@@ -2,6 +2,7 @@
 
 import pytest
 
+from policy.permits.revocation.fail_safe import timer_job
 from tests.support.api import ref
 from tests.support.deploy.access import MANAGER, RBAC
 from tests.support.stage import VERSION, config_map, group
@@ -24,6 +25,25 @@ def test_the_controller_cannot_change_an_unmanaged_object(installation):
     api = installation.api
     unmanaged = api.create(config_map("unmanaged", namespace="default")).expect(201).body
     assert "copyhold-controller-targets" in api.as_user(MANAGER).merge_patch(unmanaged, {"data": {"a": "b"}}).expect(403).message
+
+
+def test_the_controller_can_create_only_jobs_that_start_no_pod(installation):
+    controller, timer = installation.api.as_user(MANAGER), timer_job("default", "probe")
+    selected = {"metadata": {"labels": {"app": "a"}}} | timer["spec"]["template"]
+    for change in (
+        {"completions": 1},
+        {"completions": None},
+        {"parallelism": 1},
+        {"completionMode": "Indexed"},
+        {"suspend": True},
+        {"managedBy": "example.com/queue"},
+        {"manualSelector": True, "selector": {"matchLabels": {"app": "a"}}, "template": selected},
+    ):
+        assert "copyhold-controller-timers" in controller.create(timer | {"spec": timer["spec"] | change}).expect(403).message
+    controller.create(timer | ref("batch/v1", "Job", "other", "default")).expect(403)
+
+    controller.create(timer).expect(201)
+    assert "copyhold-controller-targets" in controller.delete(timer).expect(403).message  # it lacks the label of a permit
 
 
 @pytest.mark.parametrize("kind", ["RoleBinding", "ClusterRoleBinding"])

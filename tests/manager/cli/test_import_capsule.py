@@ -94,7 +94,7 @@ def test_no_permit_kind_passes_unchanged(version: str, kind: str, namespace: str
 @pytest.mark.parametrize("version", [API_VERSION, ADD_ON])
 def test_a_permit_template_of_either_api_group_is_converted(version: str) -> None:
     result = import_capsule(documents=[permit_template() | {"apiVersion": version}])
-    assert printed(result) == [permit_template() | {"apiVersion": VERSION}]
+    assert printed(result) == [permit_template(maxDuration="0s") | {"apiVersion": VERSION}]
     assert f"{GLOBAL} reader: spec.approvals: unlike in Capsule" in result.stderr
 
 
