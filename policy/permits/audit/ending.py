@@ -1,12 +1,16 @@
 """Describes how a permit has ended, and what remains of it, for lists, reports and the console."""
 
+import math
 from typing import NamedTuple
 
 from apis.copyhold.permitstatus import ActorType, Phase
 from apis.meta import Key, Manifest
+from policy.kube.timestamps import parse_time
 from policy.permits.approval.actors import same
+from policy.permits.audit.period import period_of
 from policy.permits.phases.schedule import ENDED, UNDECIDED, active_of, holds
 from policy.permits.reasons import TransitionReason
+from policy.permits.revocation.outcome import REVOCATION_GRACE
 from policy.permits.revocation.remains import titles
 
 _CAUSES: dict[str, str] = {
@@ -47,6 +51,8 @@ def ending_of(permit: Manifest) -> Ending:
     entry, search = entries[index], active_of(status).get("remains") or {}
     by = "" if entry["actor"].get("type") == ActorType.SYSTEM else str(entry["actor"]["name"])
     summary = _cause(permit, entry, entries[index - 1]["type"] if index else Phase.CREATED) + (by and f" by {by}")
+    if entry["reason"] == TransitionReason.EXPIRED:
+        summary = _lateness(status) or summary
     return Ending(
         summary=f"targets not revoked yet, {summary}" if holds(status) else summary,
         by=by,
@@ -64,6 +70,15 @@ def _cause(permit: Manifest, entry: Manifest, phase_before: str) -> str:
     if same(permit["spec"].get("requester") or {}, entry["actor"]):
         return "withdrawn" if is_undecided else "ended"
     return "ended" if is_undecided else "revoked"
+
+
+def _lateness(status: Manifest) -> str:
+    """The audit trail shows when the controller found the access revoked. A timer may have revoked it earlier."""
+    until, end = active_of(status).get("until"), period_of(status).end
+    if not until or not end:
+        return "time over" if until else ""
+    delay = parse_time(end) - parse_time(until)
+    return f"overdue, revocation confirmed {math.ceil(delay.total_seconds() / 60)}m late" if delay > REVOCATION_GRACE else ""
 
 
 def _unrevoked(status: Manifest) -> list[str]:

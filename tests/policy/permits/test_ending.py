@@ -1,7 +1,10 @@
 """Who has ended a permit, why, and what remains of it."""
 
+from datetime import timedelta
+
 import pytest
 
+from policy.kube.timestamps import format_time, parse_time
 from policy.permits.audit.ending import Ending, ending_of
 from policy.permits.phases import manager_steps
 from policy.permits.phases.transition import Transition
@@ -31,6 +34,15 @@ def by_controller(life: Life, reason: str) -> Life:
 def test_the_end_names_its_cause_and_its_user(life: Life, text: str, by: str) -> None:
     ending = ending_of(life.permit)
     assert (str(ending), ending.by) == (text, by)
+
+
+@pytest.mark.parametrize(("seconds", "text"), [(10, "ended on time"), (188, "overdue, revocation confirmed 4m late")])
+def test_a_late_revocation_is_not_called_on_time(seconds: int, text: str) -> None:
+    life = by_controller(Life().active(), TransitionReason.EXPIRED)
+    life.status["active"]["until"] = format_time(
+        parse_time(life.status["transitions"][-1]["timestamp"]) - timedelta(seconds=seconds)
+    )
+    assert str(ending_of(life.permit)) == text
 
 
 def test_an_outcome_does_not_replace_the_end_and_everything_that_remains_is_named() -> None:
