@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 from datetime import datetime
-from itertools import product
+from itertools import product, starmap
 
 from apis.copyhold.permitstatus import Phase
 from apis.meta import Manifest, text_at
@@ -78,15 +78,24 @@ def _describe_shared_access(permit: Manifest, other: Manifest) -> str:
 
 
 def _grant_same_access(permit: Manifest, other: Manifest) -> bool:
-    """The same template and parameters are not enough, because each requester may be the subject of their own permit."""
+    """The same template and parameters are not enough, because each requester may be the subject of their own permit.
+
+    Unrelated permits share no data, so the access of a permit with data may be limited to its own objects.
+    """
     mine, theirs = permit["spec"], other["spec"]
-    if any((mine.get(field) or {}) != (theirs.get(field) or {}) for field in ("template", "params")):
+    if (data_keys(other["status"]) and not _grant_common_access(permit, other)) or any(
+        (mine.get(field) or {}) != (theirs.get(field) or {}) for field in ("template", "params")
+    ):
         return False
     return (
         same(mine.get("requester") or {}, theirs.get("requester") or {})
         or not _subject_names(other).isdisjoint(strings_in_params(permit))
         or bool(_groups(permit) and _groups(permit) == _groups(other))
     )
+
+
+def _grant_common_access(permit: Manifest, other: Manifest) -> bool:
+    return _groups(permit) == _groups(other) or any(starmap(_intersect, product(_grants(permit), _grants(other))))
 
 
 def _subject_names(permit: Manifest) -> set[str]:

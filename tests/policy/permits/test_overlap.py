@@ -26,6 +26,16 @@ def test_a_warning_names_the_data_that_the_command_deletes() -> None:
     assert "the data in Namespace sandbox-b" in warning
 
 
+def test_two_sandboxes_of_one_user_are_not_the_same_access() -> None:
+    def sandbox(name: str) -> Manifest:
+        targets = [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}]
+        made = one(name, Phase.ACTIVE, request={"resources": [{"targets": targets}]})
+        return made | {"status": made["status"] | {"grants": [row | {"namespace": name} for row in made["status"]["grants"]]}}
+
+    assert not overlap_warnings(sandbox("a"), [sandbox("b")], NOW)
+    assert not overlap_warnings(one("a", None) | {"status": {}}, [sandbox("b")], NOW)
+
+
 @pytest.mark.parametrize("phase", [None, *Phase])
 def test_only_a_permit_that_needs_no_further_decision_counts(phase: Phase | None) -> None:
     warned = overlap_warnings(one("a", Phase.EXPIRED), [one("b", phase)], NOW)
