@@ -199,13 +199,19 @@ class _Uninstall:
         """Warn once about each active permit, and ask for confirmation."""
         from manager.client.install.permits import grants
         from manager.client.install.uninstall import every
+        from policy.permits.phases.extension import data_keys
+        from policy.plan.messages.failures import some
 
         for permit in (
             () if self.families else await every(self.cluster, lambda one: grants(one) and one.uid not in self.announced)
         ):
             self.announced.add(permit.uid)
             kept = "does not end until Copyhold is installed again" if self.mode == KEEP_PARENTS else "never ends"
-            say(f"copyhold: warning: {permit} grants access, which {'the uninstall revokes' if self.ends_permits else kept}")
+            effect = f"{kept}, unless a timer ends it"
+            if self.ends_permits:
+                data = [str(key) for key in data_keys(permit.status)]
+                effect = "the uninstall revokes" + (f"; that can delete the data in {some(data)}" if data else "")
+            say(f"copyhold: warning: {permit} grants access, which {effect}")
         return confirm(f"This will {what}. Continue?", yes=self.yes)
 
     async def stop(self) -> None:

@@ -12,7 +12,7 @@ from typing import Any
 
 from apis.copyhold.globaltenantresource import KIND as GLOBAL
 from apis.kind import Parent
-from apis.meta import Key, Manifest
+from apis.meta import FAIL_SAFE_PREFIX, Key, Manifest
 from apis.problems import Forbidden, Gone, Invalid, Problem
 from apis.reasons import Reason
 from apis.record import Record
@@ -261,7 +261,9 @@ class _Explainer:
         claim = ParentClaim(str(parent), hold.mark if hold is not None else "", record, deleting=parent.deleting)
         if parent.traits.temporary:
             end = PERMIT_RELEASE if claim.mark == "adopted" else PERMIT_END
-            return replace(claim, sources=("status.request.resources",), notes=() if self.path else (end,))
+            is_timer = record is None and self.key.name.startswith(FAIL_SAFE_PREFIX)
+            source = "the timer of its RoleBindings" if is_timer else "status.request.resources"
+            return replace(claim, sources=(source,), notes=() if self.path else (end,))
         unit = record.unit if record is not None else self.key.namespace
         records = await self.inventory.of(parent)
         plan_ctx = plan_context(acting(self.planner, parent, records), self.cache, self.inventory, lambda _text: None)

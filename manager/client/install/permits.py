@@ -23,6 +23,7 @@ from manager.client.install.uninstall import POLL_INTERVAL, Tell, UninstallFailu
 from manager.kube.client import ApiCluster
 from manager.kube.interfaces import Resource
 from manager.kube.retries import retry_on
+from manager.permits.controller.binding_timers import delete_timers
 from manager.permits.controller.revoke import empty
 from manager.permits.signing.keys import Keyring
 from manager.reconcile.actions.outcome import ExecuteOptions
@@ -86,6 +87,7 @@ async def end_access(cluster: ApiCluster, namespace: str, now: Callable[[], date
             ]
             failures += failed
             if not failed:
+                await delete_timers(cluster, permit)
                 await _record_end(cluster, permit, Keyring(cluster, namespace, now), now(), warn)
         except Gone:
             continue  # the permit was deleted, so the search finds its targets

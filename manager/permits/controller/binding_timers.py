@@ -15,6 +15,7 @@ from apis.kind import Parent
 from apis.meta import Key, Manifest
 from apis.problems import Blocked, Invalid, Problem
 from apis.values import value_class
+from manager.kube.interfaces import Cluster
 from manager.kube.resources import JOBS, QUOTAS, RBAC_RESOURCES
 from manager.reconcile.context import ReconcileContext
 from manager.reconcile.state import ParentState
@@ -69,7 +70,7 @@ async def set_timers(ctx: ReconcileContext, state: ParentState, intent: Intent) 
     permit, until = state.parent, intent.gate.until if intent.gate else ""
     bindings = timed_bindings(intent, {key for key, record in state.records.items() if record.created})
     namespaces = sorted({key.namespace for key in bindings})
-    existing = await _existing(ctx, permit, namespaces) if until else []
+    existing = await _existing(ctx.cluster, permit, namespaces) if until else []
     found: dict[str, Manifest | str] = dict.fromkeys(namespaces if until else (), _UNANSWERED)
     found |= {job["metadata"]["namespace"]: job for job in existing}
 
@@ -88,9 +89,9 @@ async def set_timers(ctx: ReconcileContext, state: ParentState, intent: Intent) 
     return Timers(with_owners(intent, bindings, owners), bindings, found, unused)
 
 
-async def _existing(ctx: ReconcileContext, permit: Parent, namespaces: Iterable[str]) -> list[Manifest]:
+async def _existing(cluster: Cluster, permit: Parent, namespaces: Iterable[str]) -> list[Manifest]:
     try:
-        lists = await asyncio.gather(*(ctx.cluster.list(JOBS, name, labels=timer_selector(permit)) for name in namespaces))
+        lists = await asyncio.gather(*(cluster.list(JOBS, name, labels=timer_selector(permit)) for name in namespaces))
     except Blocked:  # an installation without permissions for Jobs has no timers, and the create reports that
         return []
     return [job for listing in lists for job in listing.items if is_timer_of(permit, job)]
@@ -131,7 +132,7 @@ async def _adjust(ctx: ReconcileContext, permit: Parent, job: Manifest, until: d
 async def finish_timers(ctx: ReconcileContext, state: ParentState, timers: Timers) -> str:
     """After the apply, delete the Jobs that own nothing any more. Returns the `untimed_note`. Raises Unavailable."""
     if all(record.ok for key, record in state.records.items() if key in timers.bindings):
-        await _delete(ctx, state.parent, timers.unused)
+        await _delete(ctx.cluster, state.parent, timers.unused)
     if timers.intent.gate is None or not timers.intent.gate.until:
         return ""
     live: dict[Key, Manifest] = {key: {} for key, record in state.records.items() if is_binding(key) and record.uid}
@@ -141,20 +142,20 @@ async def finish_timers(ctx: ReconcileContext, state: ParentState, timers: Timer
     return untimed_note(timers.intent, live, timers.found, ctx.clock.now())
 
 
-async def delete_timers(ctx: ReconcileContext, permit: Parent) -> None:
+async def delete_timers(cluster: Cluster, permit: Parent) -> None:
     """Delete the timers of a permit that has ended or failed. Kubernetes then deletes a binding that only they own."""
     try:
-        await _delete(ctx, permit, await _existing(ctx, permit, timer_namespaces(permit.status)))
+        await _delete(cluster, permit, await _existing(cluster, permit, timer_namespaces(permit.status)))
     except Problem as problem:
         _log_staying(permit, str(problem))
 
 
-async def _delete(ctx: ReconcileContext, permit: Parent, jobs: Collection[Manifest]) -> None:
+async def _delete(cluster: Cluster, permit: Parent, jobs: Collection[Manifest]) -> None:
     try:
         async with asyncio.timeout(WRITE_SECONDS):
             for metadata in (job["metadata"] for job in jobs):
                 place = JOBS, metadata["namespace"], metadata["name"]
-                await ctx.cluster.delete(*place, uid=metadata["uid"], resource_version="", proof=permit.uid)
+                await cluster.delete(*place, uid=metadata["uid"], resource_version="", proof=permit.uid)
     except (Problem, TimeoutError) as problem:
         _log_staying(permit, str(problem))
 

@@ -62,7 +62,7 @@ async def revoke(ctx: ReconcileContext, state: ParentState, write: Save) -> Resu
     for record in list(state.records.values()):
         if record.reason == Reason.TERMINATING:
             await _empty_terminating(ctx, state, record)
-    await delete_timers(ctx, state.parent)
+    await delete_timers(ctx.cluster, state.parent)
     if state.records:
         result.requeue_after(WHOLE, RECHECK_DELAY)
     return result

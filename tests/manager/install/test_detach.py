@@ -88,6 +88,7 @@ def test_a_kept_permit_is_reported_and_keeps_its_finalizer(server: Access, tmp_p
         assert result.exit_code == 0, result.output
         assert [line for line in result.stderr.splitlines() if "warning" in line] == [
             "copyhold: warning: ResourcePermit default/active grants access, which does not end until Copyhold is installed again"
+            ", unless a timer ends it"
         ]
         assert [api.get(each).body["metadata"].get("finalizers") for each in (active, waiting)] == [[FINALIZER], None]
 

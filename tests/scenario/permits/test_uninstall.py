@@ -155,6 +155,7 @@ def test_without_a_controller_the_command_revokes_the_access_permanently(active)
     assert code == 0, said
     assert not place.api.get(binding).expect(200).body.get("subjects")
     assert_ended(place, permit)
+    assert not place.api.list("batch/v1", "Job").expect(200).body["items"]
     place.api.merge_patch(binding, {"metadata": {"finalizers": None}}).expect(200)
     assert "Copyhold was uninstalled" in str(place.replica(*SERVING).told("permit"))
     place.api.get(binding).expect(404)
