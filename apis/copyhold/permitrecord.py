@@ -9,6 +9,9 @@ from apis.rule import Ruled
 NAMESPACE_LABEL = f"{GROUP}/permit-namespace"
 """The label with the namespace that the permit was in."""
 
+FINDING_LABEL = f"{GROUP}/permit-finding"
+"""The label of a record whose permit reports access beyond its approval or its end. `copyhold status` lists only these."""
+
 
 class PermitRecord(Ruled):
     """Keeps an ended ResourcePermit for auditing after its namespace was deleted. It grants nothing. Its name is the UID of

@@ -1,7 +1,7 @@
 """The resources that the controller addresses without discovery."""
 
 from apis import capsule
-from apis.meta import RBAC
+from apis.meta import GROUP, RBAC
 from manager.kube.interfaces import Resource
 
 CONFIG_MAPS = Resource("", "v1", "ConfigMap", "configmaps", namespaced=True)
@@ -13,6 +13,7 @@ DEPLOYMENTS = Resource("apps", "v1", "Deployment", "deployments", namespaced=Tru
 JOBS = Resource("batch", "v1", "Job", "jobs", namespaced=True)
 LEASES = Resource("coordination.k8s.io", "v1", "Lease", "leases", namespaced=True)
 CAPSULE_TENANTS = Resource(capsule.GROUP, capsule.VERSION, "Tenant", "tenants", namespaced=False)
+PERMIT_RECORDS = Resource(GROUP, "v1alpha1", "PermitRecord", "permitrecords", namespaced=False)
 CRDS = Resource("apiextensions.k8s.io", "v1", "CustomResourceDefinition", "customresourcedefinitions", namespaced=False)
 RBAC_RESOURCES = {
     kind: Resource(RBAC, "v1", kind, f"{kind.lower()}s", namespaced=not kind.startswith("Cluster"))

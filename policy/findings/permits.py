@@ -23,10 +23,11 @@ REMAINS_URGENT = timedelta(days=1)
 def permit_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
     """The findings of the permit's phase, and those of its access."""
     yield from _phase_findings(permit, now)
-    yield from _excess_findings(permit, now)
+    yield from excess_findings(permit, now)
 
 
-def _excess_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
+def excess_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
+    """The findings of access beyond the approval or the end. They also apply to the permit in a PermitRecord."""
     active = active_of(permit.status)
     for excess in excess_of(permit.status):
         since = parse_time(excess.since or active["from"])
@@ -67,7 +68,7 @@ def _phase_findings(permit: Parent, now: datetime) -> Iterator[Finding]:
             yield finding(
                 urgency=Urgency.ACCESS,
                 reason=Reason.REVOCATION_INCOMPLETE,
-                summary="The permit has ended, but its access is not revoked.",
+                summary="The permit has ended, but Copyhold has not revoked its access.",
                 remedy="Check that the controller runs, and remove what blocks the deletion of the targets.",
                 command=_command("show", permit),
                 detail=_overridden_fields(permit) if phase in GIVING else ready.get("message", ""),

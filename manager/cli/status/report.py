@@ -5,8 +5,9 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import NamedTuple
 
+from apis.copyhold import permitrecord
 from apis.copyhold.tenant import KIND as TENANT
-from apis.kind import Kind
+from apis.kind import Kind, Parent
 from apis.meta import Manifest
 from apis.values import value_class
 from manager.cli.common import NEEDS_USER
@@ -22,6 +23,7 @@ from policy.findings.collect import findings
 from policy.findings.coverage import Coverage
 from policy.findings.finding import Finding, Urgency
 from policy.findings.left_data import left_findings
+from policy.findings.permits import excess_findings
 from policy.findings.upgrade import application_findings, role_findings
 from policy.kube.timestamps import format_time
 
@@ -44,6 +46,7 @@ class Related(NamedTuple):
     left: Leftovers
     bindings: RoleBindings
     upgrade: UpgradeObjects
+    recorded: Sequence[Parent] | None = ()  # the permits in PermitRecords; None if the user may not list them
 
 
 @value_class
@@ -94,7 +97,7 @@ def report_of(
     related: Related,
 ) -> Report:
     """The report for a namespace, or for all."""
-    left, bindings, upgrade = related
+    left, bindings, upgrade, recorded = related
     subjects = [subject for source in sources for subject in source.subjects]
     counts = Counter(_noun(subject.kind) for subject in subjects)
     omitted = (each for each in sources if each.listing is None or (each.namespace and not each.name))
@@ -103,15 +106,18 @@ def report_of(
     old_roles = role_findings(subjects, upgrade.bindings.objects, is_complete=upgrade.bindings.is_complete)
     before = upgrade_findings(subjects, upgrade.installed) if upgrade.installed else ()
     steps = (*before, *old_roles, *application_findings(subjects, upgrade.applications.objects))
+    remaining = (finding for permit in recorded or () for finding in excess_findings(permit, now))
     others = (
         *left_findings(left.data.objects, searched, is_complete=is_complete),
         *abandoned_findings(left.locked, searched, left.own, is_administrator=left.is_administrator, is_complete=is_complete),
         *account_findings(subjects, bindings),
-        *(step for step in steps if step.concerns(namespace)),
+        *(finding for finding in (*steps, *remaining) if finding.concerns(namespace)),
     )
     found = findings(subjects, now, namespace, coverages, others)
     checked = {noun: counts[noun] for noun in _NOUNS}
     may_miss_upgrade = bool(omissions) or not upgrade.is_complete
+    if recorded is None and not omissions:  # any other omission already says that the user sees only a part
+        omissions.append(Omission(permitrecord.KIND, ""))
     return Report(controller, checked, found, omissions, now, view, coverages, not is_complete, may_miss_upgrade)
 
 

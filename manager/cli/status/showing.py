@@ -22,6 +22,7 @@ from manager.client.install.leftovers import Leftovers, find_leftovers
 from manager.client.overview.account_users import read_role_bindings
 from manager.client.overview.controller_health import read_health
 from manager.client.overview.namespace_view import read_namespace, read_records
+from manager.client.overview.recorded_permits import read_recorded_permits
 from manager.client.overview.subjects import Source, read_sources
 from manager.client.overview.upgrade import read_upgrade_objects
 from manager.common.frontends import report_retry
@@ -97,6 +98,7 @@ async def _read_related(cluster: ApiCluster, sources: list[Source], request: Req
         await _read_left(cluster, sources, request),
         await read_role_bindings(cluster, subjects, request.namespace),
         await read_upgrade_objects(cluster, sources),
+        () if request.name else await read_recorded_permits(cluster, subjects),
     )
 
 

@@ -9,11 +9,10 @@ from apis.copyhold.permitrecord import KIND
 from apis.meta import Manifest
 from apis.problems import Blocked, Gone, Stale
 from apis.reasons import Reason
-from manager.kube.interfaces import Cluster, ClusterReader, Resource
+from manager.kube.interfaces import Cluster, ClusterReader
+from manager.kube.resources import PERMIT_RECORDS
 from policy.kube.timestamps import EARLIEST
 from policy.permits.revocation.records import Usage, exceeded_limit, is_due, usage_of
-
-RECORDS = Resource(KIND.group, KIND.version, KIND.kind, KIND.plural, namespaced=False)
 
 _LIST_PERIOD = timedelta(seconds=30)
 
@@ -44,7 +43,7 @@ class RecordStore:
 async def list_records(reader: ClusterReader, *, metadata: bool = False) -> list[Manifest]:
     """All records. Raises the errors of the API server."""
     try:
-        return (await reader.list(RECORDS, metadata=metadata)).items
+        return (await reader.list(PERMIT_RECORDS, metadata=metadata)).items
     except Gone:
         return []  # the CRD is not installed
 
@@ -53,7 +52,9 @@ async def delete_record(cluster: Cluster, record: Manifest) -> None:
     """Delete a record, unless it has changed since it was read."""
     metadata = record["metadata"]
     with suppress(Stale):  # it is deleted already, or an administrator has edited it
-        await cluster.delete(RECORDS, "", metadata["name"], uid=metadata["uid"], resource_version=metadata["resourceVersion"])
+        await cluster.delete(
+            PERMIT_RECORDS, "", metadata["name"], uid=metadata["uid"], resource_version=metadata["resourceVersion"]
+        )
 
 
 async def sweep(cluster: Cluster, now: datetime) -> None:

@@ -8,13 +8,14 @@ from datetime import datetime, timedelta
 from typing import NamedTuple
 
 from apis.copyhold.duration import extended_seconds
-from apis.copyhold.permitrecord import KIND, NAMESPACE_LABEL
+from apis.copyhold.permitrecord import FINDING_LABEL, KIND, NAMESPACE_LABEL
 from apis.kind import Parent
 from apis.meta import GROUP, Manifest
 from apis.problems import Problem
 from policy.kube.canonical import canonical
 from policy.kube.conditions import condition
 from policy.kube.timestamps import format_time, later, parse_time
+from policy.permits.audit.excess import excess_of
 from policy.permits.audit.period import period_of
 from policy.permits.phases.schedule import kept_until
 
@@ -59,7 +60,8 @@ def record_of(permit: Parent, tenant: str, default_keep_for: str, now: datetime)
     # A tenant can make any number of requests and local permits. Access that the platform has granted is always recorded.
     if permit.is_local or not period_of(permit.status).start:
         annotations |= {TENANT: tenant, SIZE: str(len(canonical(copy)))}
-    metadata = {"name": permit.uid, "labels": {NAMESPACE_LABEL: permit.namespace}, "annotations": annotations}
+    labels = {NAMESPACE_LABEL: permit.namespace} | ({FINDING_LABEL: "true"} if excess_of(permit.status) else {})
+    metadata = {"name": permit.uid, "labels": labels, "annotations": annotations}
     return {"apiVersion": KIND.api_version, "kind": KIND.kind, "metadata": metadata, "permit": copy}
 
 

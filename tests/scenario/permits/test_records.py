@@ -4,10 +4,12 @@ from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 
 import pytest
+from click.testing import CliRunner
 
 from apis.copyhold.permitrecord import KIND, NAMESPACE_LABEL
 from apis.problems import Unavailable
 from manager.app import periodic
+from manager.cli.commands import main
 from manager.permits.notifications.notifier import SENDER
 from manager.permits.signing import verify
 from policy.kube.timestamps import parse_time
@@ -16,7 +18,8 @@ from tests.scenario.permits.actions import expire, given, pass_time, public_keys
 from tests.support.api import Manifest, ref
 from tests.support.faults import Call, Fault, Faulty, fail
 from tests.support.permit.receivers import controller
-from tests.support.permits import Permits, config_map
+from tests.support.permits import Permits, config_map, role_binding
+from tests.support.stage import group
 
 pytestmark = pytest.mark.e2e
 
@@ -68,6 +71,19 @@ def test_records_outlast_the_namespace_until_their_retention_ends(permits: Permi
     stage.read(record_of(active))
     manager.clock.forward(days=30)
     stage.gone(record_of(active))
+
+
+def test_status_reports_the_access_that_remains_of_a_recorded_permit(permits: Permits, server, tmp_path) -> None:
+    stage = permits.stage
+    stage.manager(permits=True)
+    other = stage.namespace("other")
+    stage.create(role_binding("runner", other, "cluster-admin", stage.account.user))
+    target = role_binding("temporary", other, "admin", permits.alice)
+    given(permits, permits.global_template("admin", group(target), keepFor="30d"))
+    stage.create(role_binding("extra", other, "admin", permits.alice))
+    stage.gone(delete_namespace(permits), timeout=60)
+    result = CliRunner().invoke(main, ["status", "-n", other, "--kubeconfig", str(server.kubeconfig(tmp_path / "admin"))])
+    assert "extra (created)" in result.output
 
 
 @pytest.mark.parametrize("recovers", [True, False])
