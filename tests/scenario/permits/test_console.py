@@ -16,7 +16,7 @@ Start = Callable[..., Console]
 @pytest.mark.e2e
 def test_only_the_permit_that_was_shown_is_approved(permits: Permits, console: Start) -> None:
     permits.stage.manager(permits=True)
-    permit = permits.asked(permits.template(defaultDuration="1h", approvals={"required": 2}))
+    permit = permits.asked(permits.template(defaultDuration="1h", maxDuration="8h", approvals={"required": 2}))
     with signed_in(console(permits.bob).address) as bob:
         shown = bob.get(path_of(permit))
         refused = [press(bob, shown, "approve", digest=""), press(bob, shown, "approve", uid="another")]

@@ -20,6 +20,7 @@ OTHER_FLAGS = {
     "--previous",
     "--overwrite",
     "--cascade",
+    "--clusterrole",
     "--field-selector",
     "--for",
     "--force-conflicts",

@@ -42,7 +42,7 @@ def test_only_the_kinds_that_get_no_status_have_no_default() -> None:
     """With a default status, Flux would wait forever for an object that never gets a real one."""
     schemas = {str(kind): crd(kind)["spec"]["versions"][0]["schema"]["openAPIV3Schema"] for kind in kinds(EVERY)}
     without = {name for name, schema in schemas.items() if "default" not in schema["properties"].get("status", {})}
-    assert without == {"TargetRecord.copyhold.dev", f"Template.{V1}", f"Template.{LEGACY}"}
+    assert without == {"PermitRecord.copyhold.dev", "TargetRecord.copyhold.dev", f"Template.{V1}", f"Template.{LEGACY}"}
 
 
 @pytest.mark.e2e
