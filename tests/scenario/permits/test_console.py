@@ -37,7 +37,8 @@ def test_a_requester_extends_and_ends_a_permit(permits: Permits, console: Start)
     permits.stage.grant_user(
         permits.alice, [{"apiGroups": ["copyhold.dev"], "resources": ["resourcepermits"], "verbs": ["patch"]}], permits.home
     )
-    template = permits.template("auto", group(config_map("{{ request.name }}")), defaultDuration="4m", approvals={"auto": True})
+    terms = {"defaultDuration": "4m", "maxDuration": "2h", "approvals": {"auto": True}}
+    template = permits.template("auto", group(config_map("{{ request.name }}")), **terms)
     permit = permits.asked(template, "Active", reason="INC-7")
     with signed_in(console(permits.alice).address) as alice:
         shown = alice.get(path_of(permit))

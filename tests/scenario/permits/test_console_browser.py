@@ -104,7 +104,7 @@ def test_the_facts_and_the_buttons_fit_the_first_screen_of_a_phone(permits: Perm
 @pytest.mark.soak
 def test_an_open_review_keeps_the_comment_and_never_swaps_the_request(permits: Permits, console: Start, visit: Visit) -> None:
     permits.stage.manager(permits=True)
-    permit = permits.asked(permits.template(defaultDuration="1h", keepFor="0s", approvals={"required": 3}))
+    permit = permits.asked(permits.template(defaultDuration="1h", keepFor="0s", approvals={"required": 3}, maxDuration="0s"))
     page = visit(console(permits.bob))
     page.goto(path_of(permit))
     page.get_by_label("Comment").fill("half a sentence")

@@ -130,7 +130,7 @@ def test_a_leftover_binding_with_a_finalizer_is_emptied(permits: Permits, search
     """A terminating binding still grants access."""
     stage = permits.stage
     manager = stage.manager(permits=True)
-    permit = given(permits, permits.template("viewer", group(binding(permits))))
+    permit = given(permits, permits.template("viewer", group(binding(permits)), maxDuration="0s"))
     stage.api.merge_patch(binding(permits), {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
     force_away(permits, manager, permit)
     if not bind:
@@ -147,7 +147,9 @@ def test_a_leftover_binding_that_cannot_be_emptied_reports_the_remedy(permits: P
     stage = permits.stage
     manager = stage.manager(permits=True)
     account = clerk(permits, {"apiGroups": [RBAC], "resources": ["rolebindings", "clusterroles"], "verbs": ["*"]})
-    permit = given(permits, permits.template("viewer", group(binding(permits)), impersonation={"name": account.name}))
+    permit = given(
+        permits, permits.template("viewer", group(binding(permits)), impersonation={"name": account.name}, maxDuration="0s")
+    )
     stage.api.merge_patch(binding(permits), {"metadata": {"finalizers": ["example.com/keep"]}}).expect(200)
     force_away(permits, manager, permit)
     user = f"system:serviceaccount:{permits.home}:{account.name}"
@@ -164,7 +166,7 @@ def test_a_leftover_binding_that_cannot_be_emptied_reports_the_remedy(permits: P
 def test_a_leftover_that_cannot_be_deleted_stays_overdue(permits: Permits, search: Search) -> None:
     stage = permits.stage
     manager, account = stage.manager(permits=True), clerk(permits)
-    permit = given(permits, permits.template(impersonation={"name": account.name}))
+    permit = given(permits, permits.template(impersonation={"name": account.name}, maxDuration="0s"))
     force_away(permits, manager, permit)
     strip(permits, f"system:serviceaccount:{permits.home}:{account.name}")
     search.start(manager)
