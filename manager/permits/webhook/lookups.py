@@ -1,5 +1,7 @@
 """The permit webhook's reads from the API server, with the controller's permissions. No decision uses a cache."""
 
+import asyncio
+
 from apis.copyhold import resourcepermit, resourcepermittemplate
 from apis.copyhold.resourcepermit import REVIEW
 from apis.meta import GROUP, Manifest
@@ -60,7 +62,7 @@ class Lookups:
         standing = await standing_of(self.cluster, actor, probe["metadata"]["namespace"])
         if not standing.offers or await by_another_authorizer(self.cluster, probe, user):
             return templates
-        return [each for each in templates if standing.may_request({"kind": each["kind"], "name": each["metadata"]["name"]}, "")]
+        return await asyncio.to_thread(standing.requestable, templates)
 
     async def check_approver(self, permit: Manifest, actor: Manifest, user: Manifest) -> None:
         """Raise Refused (403) if a reviewer may write the status only through the offer of another template."""

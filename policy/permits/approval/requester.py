@@ -53,6 +53,13 @@ class Standing:
         bindings, roles = ([each for each in objects if not _is_temporary(each)] for objects in (self.bindings, self.roles))
         return Standing(bindings, roles, self.offers).allows(REQUEST, template, name)
 
+    def requestable(self, templates: Sequence[Manifest]) -> list[Manifest]:
+        """The templates that the user may request. A tenant can create many, so all that are not offered share one check."""
+        offered = {(TemplateKind.GLOBAL, name) for name in self.offers.values()}
+        allowed = {(kind, name): self.may_request({"kind": kind, "name": name}, "") for kind, name in offered}
+        others = self.may_request({"kind": TemplateKind.LOCAL, "name": ""}, "")
+        return [each for each in templates if allowed.get((each["kind"], each["metadata"]["name"]), others)]
+
     def may_approve(self, template: Manifest, name: str) -> bool:
         """Whether the user may write the status of the permit of this name, in either way."""
         return any(self.allows(APPROVE._replace(verb=verb), template, name) for verb in ("patch", "update"))

@@ -85,6 +85,15 @@ def test_only_lasting_bindings_and_roles_count(bindings: list[Manifest], roles: 
 def test_the_bindings_of_an_offer_count_only_for_its_template(bindings, template, allowed):
     standing = Standing(bindings, [BOTH], {"offer-view": "view"})
     assert standing.may_request(template, "") == standing.may_approve(template, "incident") == allowed
+    assert bool(standing.requestable([{"kind": template["kind"], "metadata": {"name": template["name"]}}])) == allowed
+
+
+def test_the_number_of_checks_does_not_grow_with_the_templates(monkeypatch):
+    checked = []
+    monkeypatch.setattr(Standing, "may_request", lambda _, template, name: checked.append(template) or True)
+    templates = [{"kind": "ResourcePermitTemplate", "metadata": {"name": f"t{number}"}} for number in range(1000)]
+    assert Standing([], [], {"offer-view": "view"}).requestable(templates) == templates
+    assert len(checked) == 2
 
 
 @pytest.mark.parametrize(
