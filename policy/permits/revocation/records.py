@@ -25,8 +25,7 @@ SIZE = f"{GROUP}/record-size"
 
 _MIB = 1024 * 1024
 TENANT_LIMIT = 32 * _MIB
-CLUSTER_LIMIT = 256 * _MIB
-"""The bytes of the limited records of one tenant, and of all tenants. No ResourceQuota counts a cluster-scoped object."""
+"""The bytes of one tenant's limited records. No ResourceQuota counts them, and a shared limit would let one tenant fill it."""
 
 PATIENCE = timedelta(minutes=10)
 """How long a record that cannot be saved delays the deletion of its namespace."""
@@ -38,7 +37,7 @@ _METADATA = ("name", "namespace", "uid", "generation", "creationTimestamp", "del
 
 
 class Usage(NamedTuple):
-    """The bytes that one record counts against the limits."""
+    """The bytes that one record counts against its tenant's limit."""
 
     tenant: str
     size: int
@@ -74,11 +73,8 @@ def usage_of(record: Manifest) -> Usage:
 
 def exceeded_limit(new: Usage, stored: Collection[Usage]) -> str:
     """Why a record does not fit. Empty if it does."""
-    limited = [new, *stored] if new.size else []
-    if sum(each.size for each in limited if each.tenant == new.tenant) > TENANT_LIMIT:
+    if new.size and sum(each.size for each in (new, *stored) if each.tenant == new.tenant) > TENANT_LIMIT:
         return f"the PermitRecords of this tenant have reached their limit of {TENANT_LIMIT // _MIB} MiB"
-    if sum(each.size for each in limited) > CLUSTER_LIMIT:
-        return f"the PermitRecords of the cluster have reached their limit of {CLUSTER_LIMIT // _MIB} MiB"
     return ""
 
 

@@ -9,7 +9,6 @@ from apis.problems import Unavailable
 from policy.kube.timestamps import format_time
 from policy.permits.phases.manager_steps import expire
 from policy.permits.revocation.records import (
-    CLUSTER_LIMIT,
     TENANT_LIMIT,
     Usage,
     exceeded_limit,
@@ -42,7 +41,7 @@ def test_a_permit_without_retention_gets_no_record(kind: str, default: str, hour
 def test_access_that_the_platform_has_granted_is_recorded_beyond_the_limits() -> None:
     cases = (TemplateKind.GLOBAL, active()), (TemplateKind.GLOBAL, requested()), (TemplateKind.LOCAL, active())
     records = [record_of(retained(*case), "solar", "90d", at()) or {} for case in cases]
-    assert [bool(exceeded_limit(usage_of(each), [Usage("solar", CLUSTER_LIMIT * 2)])) for each in records] == [False, True, True]
+    assert [bool(exceeded_limit(usage_of(each), [Usage("solar", TENANT_LIMIT * 2)])) for each in records] == [False, True, True]
 
 
 @pytest.mark.parametrize(
@@ -50,11 +49,10 @@ def test_access_that_the_platform_has_granted_is_recorded_beyond_the_limits() ->
     [
         (Usage("solar", TENANT_LIMIT - 10), ""),
         (Usage("solar", TENANT_LIMIT), "this tenant"),
-        (Usage("wind", TENANT_LIMIT), ""),
-        (Usage("wind", CLUSTER_LIMIT), "the cluster"),
+        (Usage("wind", TENANT_LIMIT * 100), ""),
     ],
 )
-def test_a_record_must_fit_the_limits_of_its_tenant_and_the_cluster(stored: Usage, limit: str) -> None:
+def test_only_the_records_of_its_own_tenant_limit_a_record(stored: Usage, limit: str) -> None:
     message = exceeded_limit(Usage("solar", 10), [stored])
     assert limit in message if limit else not message
 
