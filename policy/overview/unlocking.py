@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 
 from apis.instance_keys import OUTPUT_FINALIZER
 from apis.kind import Parent
-from apis.meta import PROTECTED, Key, Manifest
+from apis.meta import PARENT_PREFIX, PROTECTED, Key, Manifest
 from policy.kube.velero import restore_advice
 from policy.removal.cleanup import release_command
 from policy.ssa.origin import origins
@@ -15,7 +15,8 @@ def unlocking_options(key: Key, live: Manifest, parents: Mapping[str, Parent], *
     """One sentence for each option. `parents` has the parents that the user can read, by UID, and those may be all."""
     metadata = live["metadata"]
     is_protected = PROTECTED in (metadata.get("labels") or {})
-    named = [parents.get(origin.parent) for origin in origins(metadata)] if is_protected else []
+    uids = [origin.parent for origin in origins(metadata)] or _labelled_parents(metadata)
+    named = [parents.get(uid) for uid in uids] if is_protected else []
     permits = [parent for parent in named if parent is not None and parent.traits.temporary]
     for permit in permits:
         yield f"To end the permit, run: copyhold permit expire {permit.name} --namespace {permit.namespace}"
@@ -33,6 +34,11 @@ def unlocking_options(key: Key, live: Manifest, parents: Mapping[str, Parent], *
         yield restore_advice(key.namespace)
     if None in named:
         yield f"If the parent no longer exists, run: {release_command(key)}"
+
+
+def _labelled_parents(metadata: Manifest) -> list[str]:
+    """The timer of a permit is protected, but is no target and so has no origin."""
+    return [key.removeprefix(PARENT_PREFIX) for key in metadata.get("labels") or () if key.startswith(PARENT_PREFIX)]
 
 
 def _has_deleted_parent(live: Manifest, parents: Mapping[str, Parent]) -> bool:

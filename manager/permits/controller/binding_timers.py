@@ -70,8 +70,11 @@ async def set_timers(ctx: ReconcileContext, state: ParentState, intent: Intent) 
     permit, until = state.parent, intent.gate.until if intent.gate else ""
     bindings = timed_bindings(intent, {key for key, record in state.records.items() if record.created})
     namespaces = sorted({key.namespace for key in bindings})
-    existing = await _existing(ctx.cluster, permit, namespaces) if until else []
-    found: dict[str, Manifest | str] = dict.fromkeys(namespaces if until else (), _UNANSWERED)
+    try:
+        existing, refusal = await _existing(ctx.cluster, permit, namespaces if until else ()), ""
+    except Blocked as problem:  # without the list, each reconcile would create another Job
+        existing, refusal = [], _refusal(problem)
+    found: dict[str, Manifest | str] = dict.fromkeys(namespaces if until else (), refusal or _UNANSWERED)
     found |= {job["metadata"]["namespace"]: job for job in existing}
 
     async def set_one(namespace: str) -> None:
@@ -79,7 +82,7 @@ async def set_timers(ctx: ReconcileContext, state: ParentState, intent: Intent) 
 
     with suppress(TimeoutError):  # an unfinished namespace keeps its Job, or stays unanswered
         async with asyncio.timeout(WRITE_SECONDS):
-            await asyncio.gather(*map(set_one, found))
+            await asyncio.gather(*map(set_one, () if refusal else found))
 
     known = ctx.scheduler.plan_context(permit).tenancy.namespaces
     jobs = {name: job for name, job in found.items() if not isinstance(job, str)}
@@ -90,10 +93,7 @@ async def set_timers(ctx: ReconcileContext, state: ParentState, intent: Intent) 
 
 
 async def _existing(cluster: Cluster, permit: Parent, namespaces: Iterable[str]) -> list[Manifest]:
-    try:
-        lists = await asyncio.gather(*(cluster.list(JOBS, name, labels=timer_selector(permit)) for name in namespaces))
-    except Blocked:  # an installation without permissions for Jobs has no timers, and the create reports that
-        return []
+    lists = await asyncio.gather(*(cluster.list(JOBS, name, labels=timer_selector(permit)) for name in namespaces))
     return [job for listing in lists for job in listing.items if is_timer_of(permit, job)]
 
 
@@ -101,9 +101,13 @@ async def _timer(ctx: ReconcileContext, permit: Parent, namespace: str, job: Man
     try:
         return await (_create(ctx, permit, namespace, until) if isinstance(job, str) else _adjust(ctx, permit, job, until))
     except (Blocked, Invalid) as problem:
-        return f"the Job of its timer is refused: {cut(str(problem), _LONGEST_ERROR)}"
+        return _refusal(problem)
     except Problem:  # temporary
         return job
+
+
+def _refusal(problem: Problem) -> str:
+    return f"the Job of its timer is refused: {cut(str(problem), _LONGEST_ERROR)}"
 
 
 async def _create(ctx: ReconcileContext, permit: Parent, namespace: str, until: datetime) -> Manifest | str:
@@ -146,6 +150,8 @@ async def delete_timers(cluster: Cluster, permit: Parent) -> None:
     """Delete the timers of a permit that has ended or failed. Kubernetes then deletes a binding that only they own."""
     try:
         await _delete(cluster, permit, await _existing(cluster, permit, timer_namespaces(permit.status)))
+    except Blocked:  # an installation without permissions for Jobs has no timers
+        return
     except Problem as problem:
         _log_staying(permit, str(problem))
 

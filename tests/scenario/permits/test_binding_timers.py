@@ -2,9 +2,15 @@
 
 import pytest
 
+from apis.copyhold.resourcepermit import KIND
+from apis.kind import Parent
+from apis.meta import Ref
+from apis.problems import Forbidden
 from policy.kube.conditions import ready_of
+from policy.overview.unlocking import unlocking_options
 from tests.support.api import eventually, ref
 from tests.support.controller import Clock
+from tests.support.faults import Faulty, fail
 from tests.support.permits import role_binding
 from tests.support.servers import REAL
 from tests.support.stage import RBAC, group
@@ -49,6 +55,9 @@ def test_a_protected_job_owns_only_the_binding_until_the_permit_ends(permits):
 
     holder = permits.as_(permits.bound("holder", "admin"))
     assert f"permit expire {permit['metadata']['name']}" in holder.delete(job).expect(403).body["message"]
+    parents = {permit["metadata"]["uid"]: Parent(KIND, permit)}
+    [option] = unlocking_options(Ref.of(job).key, job, parents, has_all=True)
+    assert f"permit expire {permit['metadata']['name']}" in option
     holder.merge_patch(job, {"spec": {"ttlSecondsAfterFinished": 9999}}).expect(403)
     for change in ({"ownerReferences": None}, {"finalizers": ["example.com/stay"]}):
         holder.merge_patch(binding, {"metadata": change}).expect(403)
@@ -99,6 +108,18 @@ def test_a_refused_job_does_not_block_the_access(permits):
     binding, template = viewer(permits)
     assert "no image is allowed" in ready_message(permits, permits.asked(template, "Active"))
     assert owner_kinds(permits, binding) == ["Namespace"]
+
+
+def test_no_job_is_created_if_jobs_cannot_be_listed(permits):
+    def judge(call):
+        return fail(Forbidden("no list")) if (call.verb, call.resource.plural) == ("list", "jobs") else None
+
+    manager = permits.stage.stopped_manager(permits=True)
+    manager.wrap = lambda cluster: Faulty(cluster, judge)
+    manager.start()
+    binding, template = viewer(permits)
+    assert "its timer is refused: no list" in ready_message(permits, permits.asked(template, "Active"))
+    assert (jobs(permits), owner_kinds(permits, binding)) == ([], ["Namespace"])
 
 
 @pytest.mark.parametrize("server", [REAL], indirect=True)
