@@ -6,6 +6,7 @@ from enum import StrEnum
 from itertools import chain, pairwise
 
 from apis.copyhold.permitstatus import Phase
+from apis.copyhold.resourcepermit import KIND
 from apis.meta import Manifest
 from apis.values import value_class
 from policy.kube.timestamps import LATEST, format_time, later, parse_time
@@ -19,6 +20,7 @@ SILENCE = timedelta(minutes=10)
 BY_SUBJECT = "subject of the permit"
 
 _FORBIDDEN = 403
+_PERMITS = f"{KIND.plural}.{KIND.group}"
 _WRITES = frozenset({"create", "update", "patch", "delete", "deletecollection"})
 _READS = frozenset({"get", "list", "watch"})
 _CONNECTIONS = frozenset({"exec", "attach", "portforward", "proxy", "ephemeralcontainers"})
@@ -106,13 +108,15 @@ def flags_of(granted: Granted, event: AuditEvent) -> list[Flag]:
     """The flags of a request. An exec or a watch that was still open at the end counts as a use after the end."""
     connects = event.subresource in _CONNECTIONS
     is_review = event.resource.partition(".")[2] in _REVIEW_GROUPS
+    # The console and the commands find out with a dry run what the user may request or approve.
+    is_question = event.is_dry_run and event.resource == _PERMITS
     applies = {
         Flag.AFTER_END: granted.is_over(event.logged),
-        Flag.REFUSED: event.code == _FORBIDDEN,
+        Flag.REFUSED: event.code == _FORBIDDEN and not is_question,
         Flag.IMPERSONATION: bool(event.impersonated.name),
         Flag.EXEC: connects,
         Flag.SECRET_READ: event.resource == "secrets" and event.verb in _READS,
-        Flag.WRITE: event.verb in _WRITES and not connects and not is_review,
+        Flag.WRITE: event.verb in _WRITES and not connects and not is_review and not is_question,
     }
     return [flag for flag in Flag if applies[flag]]
 

@@ -48,6 +48,7 @@ class AuditEvent(NamedTuple):
     token: str  # the ID of the credential that the request was sent with
     creates: str  # the binding or token that the request created
     subject: str  # the subject that the binding names, if the log lacks a part of the user's identity
+    is_dry_run: bool
 
 
 def parse_event(raw: Manifest, *, has_identity: bool = True) -> AuditEvent:
@@ -64,7 +65,8 @@ def parse_event(raw: Manifest, *, has_identity: bool = True) -> AuditEvent:
     if code not in _CODES:
         raise ValueError("code is not an HTTP status")
     creates = _token(field_of(annotations, ISSUED_CREDENTIAL, str))
-    if resource in _BINDINGS and code == _CREATED and "dryRun=All" not in query.split("&"):
+    is_dry_run = "dryRun=All" in query.split("&")
+    if resource in _BINDINGS and code == _CREATED and not is_dry_run:
         creates = _binding(_BINDINGS[resource], namespace, name)
     credentials = field_of(field_of(user, "extra", dict), CREDENTIAL, list)
     return AuditEvent(
@@ -83,6 +85,7 @@ def parse_event(raw: Manifest, *, has_identity: bool = True) -> AuditEvent:
         token=_token(_unicode(str(credentials[0])) if credentials else ""),
         creates=creates,
         subject="" if has_identity else _allowed_subject(field_of(annotations, REASON, str)),
+        is_dry_run=is_dry_run,
     )
 
 

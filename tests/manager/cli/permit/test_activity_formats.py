@@ -17,6 +17,7 @@ from policy.permits.audit.audit_event import REASON
 from tests.support.peak_memory import peak_bytes
 from tests.support.permit.activity import at, event, exported, lines, listed, report
 
+PERMIT = {"apiGroup": "copyhold.dev", "resource": "resourcepermits", "namespace": "shop", "name": "incident"}
 SECRET = {"resource": "secrets", "namespace": "shop", "name": "café"}
 REFUSED: Manifest = {"responseStatus": {"code": 403}, "annotations": {}}
 EVENTS = [event(minute, objectRef=SECRET, responseStatus={"code": 200}) for minute in (11, 12, 13)]
@@ -202,6 +203,9 @@ def test_the_object_of_a_gke_entry_comes_from_its_path(method: str, path: str, e
     ("logged", "flags"),
     [
         (event(objectRef=SECRET, **REFUSED), [["Refused", "SecretRead"]]),
+        (event(objectRef=PERMIT, verb="patch", **REFUSED), [["Refused", "Write"]]),
+        (event(objectRef=PERMIT, verb="patch", requestURI="/apis?dryRun=All", **REFUSED), [[]]),
+        (event(objectRef=SECRET, verb="patch", requestURI="/api?dryRun=All", **REFUSED), [["Refused", "Write"]]),
         (event(user={"username": "bob", "groups": ["sre"]}, **REFUSED), [["Refused"]]),
         (event(user={"username": "proxy"}, impersonatedUser={"username": "alice"}, **REFUSED), [["Refused", "Impersonation"]]),
         (event(user={"username": "bob"}, **REFUSED), []),
