@@ -223,7 +223,10 @@ _VARIABLES = {
     "what": "'ResourcePermit ' + object.metadata.?name.orValue('') + ' in namespace ' + request.namespace",
 }
 
-_REMEDY = "request a transition with: copyhold permit approve, deny, expire or retry"
+_REMEDY = (
+    "request a transition with: copyhold permit approve, deny, expire or retry; "
+    "if you have done that, ask an administrator to check the admission webhooks of Copyhold"
+)
 
 _REQUESTER = Validation(
     expression=f"request.operation != 'CREATE' || !has(object.spec.requester) || {_is_user('variables.requester')}",
