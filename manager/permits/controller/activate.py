@@ -34,7 +34,6 @@ from policy.permits.exceptions.preview import without_creates
 from policy.permits.exceptions.recognition import overrides_of
 from policy.permits.phases import manager_steps
 from policy.permits.phases.conditions import READY_BY_PHASE, with_ready
-from policy.permits.phases.extension import ended_early
 from policy.permits.phases.snapshot import Snapshot
 from policy.permits.phases.transition import Transition
 from policy.permits.reasons import APPLY_FAILED, APPROVAL_INVALID, REQUESTER_NOT_PERMITTED, TransitionReason
@@ -63,15 +62,13 @@ class StepOutcome:
 async def examine(ctx: ReconcileContext, state: ParentState, permits: Permits, status: Manifest, now: datetime) -> StepOutcome:
     """Check that the approval is still valid, and begin the activation.
 
-    Otherwise the permit returns to review, fails or expires.
+    Otherwise the permit returns to review, or fails.
     """
     parent = state.parent
     extended = None
     if extends := status["request"].get("extends"):
         resource = await ctx.cluster.resource(parent.kind.api_version, parent.kind.kind)
         extended = await ctx.cluster.get(resource, parent.namespace, extends)
-        if ended_early(status["request"], extended, ctx.clock.now()):
-            return StepOutcome(*manager_steps.expire(status, TransitionReason.EXTENDED_PERMIT_ENDED, now))
     present = await offered_spec(ctx, parent, permits)
     if isinstance(present, str):
         message = f"{present}, and then run `copyhold permit retry`"
