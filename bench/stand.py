@@ -189,7 +189,7 @@ class Stand:
         for attempts_left in reversed(range(100)):
             try:
                 await self.cluster.discovery.refresh()
-                for kind in kinds(families):
+                for kind in (each for each in kinds(families) if each.required):  # `--against` may lack the others
                     await self.cluster.list(await self.cluster.resource(kind.api_version, kind.kind))
                 return
             except Problem:
