@@ -2,5 +2,3 @@
 
 This package is internal. The public API is `copyhold`.
 """
-
-from apis import deprecated  # noqa: F401 - installs the import hook

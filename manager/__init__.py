@@ -2,5 +2,3 @@
 
 This package is internal. The public API is `copyhold`.
 """
-
-import apis  # noqa: F401 - installs the import hook for deprecated names

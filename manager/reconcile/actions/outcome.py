@@ -1,7 +1,7 @@
 """The inputs and the result of an action."""
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from dataclasses import field
 from datetime import datetime
 
@@ -35,9 +35,6 @@ class Outcome:
         return isinstance(self.problem, Stale) and not isinstance(self.problem, Conflict)
 
 
-Between = Callable[[], Awaitable[None]]
-"""Awaited before each write. Only programs for release 0.1.0 pass it."""
-
 Stopped = Callable[[], bool]
 """Called before each write. Once it is true, the writes in flight complete, and no other starts."""
 
@@ -55,7 +52,6 @@ class ExecuteOptions:
     now: Callable[[], datetime]
     exists: Callable[[str], bool] = lambda _uid: True  # whether a parent exists
     holds: Callable[[], bool] = lambda: True  # whether this replica still has the Lease
-    between: Between | None = None
     until: datetime | None = None  # nothing is applied from this time on
     whole: bool = False  # after a failure, skip the later ranks (for a permit: the permissions)
     width: int = WIDTH

@@ -20,7 +20,7 @@ from apis.values import value_class
 from manager.common.logs import logger
 from manager.common.pacing import paced
 from manager.kube.interfaces import WRITE_TIMEOUT, Cluster
-from manager.reconcile.actions.outcome import Between, ExecuteOptions, Outcome, Stopped, never
+from manager.reconcile.actions.outcome import ExecuteOptions, Outcome, Stopped, never
 from manager.reconcile.applying.executor import execute
 from manager.reconcile.applying.health import HealthChecks
 from manager.reconcile.applying.recreation import guard_batch
@@ -69,7 +69,6 @@ class ApplyHooks:
 
     write: Save  # saves the records and the status
     again: Callable[[frozenset[Key]], Awaitable[Plan]]  # plans the targets that changed concurrently
-    between: Between | None = None
     until: datetime | None = None
     whole: bool = False
     turns: Turns = field(default_factory=Turns)
@@ -262,7 +261,6 @@ def _options(ctx: ReconcileContext, state: ParentState, hooks: ApplyHooks) -> Ex
         exists=plan_ctx.exists,
         created_by=plan_ctx.created_by,
         holds=partial(ctx.scheduler.holds, parent.uid),
-        between=hooks.between,
         until=hooks.until,
         whole=hooks.whole,
         width=ctx.settings.width,

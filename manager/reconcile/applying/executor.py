@@ -71,8 +71,6 @@ async def _execute_concurrently(options: ExecuteOptions, owner: Owner, decisions
 async def _work(options: ExecuteOptions, owner: Owner, waiting: Iterator[Decision], deliver: Callable[[Outcome], None]) -> None:
     async with options.writers or nullcontext():
         for decision in waiting:
-            if options.between is not None:
-                await options.between()
             if options.stopped():
                 return
             deliver(await execute_one(options, owner, decision))

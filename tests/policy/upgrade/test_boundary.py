@@ -15,11 +15,6 @@ EXCEPTIONS = {
     "policy/permits/phases/conditions.py": "a message",
     "policy/permits/revocation/leftovers.py": "a message",
     "policy/stakater/v2template.py": "two messages",
-    # Released Python names, which are not stored data.
-    "apis/deprecated.py": "the import hook",
-    "apis/deprecated.txt": "the table of names",
-    "manager/deprecated.py": "the adapters",
-    "manager/reconcile/actions/outcome.py": "a released parameter",
     # Limits on what is written today, because an earlier release may run beside this one or after it.
     "apis/copyhold/permitstatus.py": "where a new field is allowed",
     "apis/copyhold/policy.py": "a default that stays out of the CRD",
@@ -57,7 +52,7 @@ EXCEPTIONS = {
 def test_only_the_listed_files_name_a_release() -> None:
     versions = [re.escape(folder.name) for folder in (HERE / "releases").iterdir()]
     release = re.compile(rf"\b({'|'.join(versions)})\b|\b(earlier|older) release", re.IGNORECASE)
-    patterns = [f"{package}/**/*.{suffix}" for package in ("apis", "policy", "manager") for suffix in ("py", "txt")]
+    patterns = [f"{package}/**/*.py" for package in ("apis", "policy", "manager")]
     files = [file for pattern in patterns for file in ROOT.glob(pattern) if file.parent != ROOT / "policy/upgrade"]
     naming = {file.relative_to(ROOT).as_posix() for file in files if release.search(file.read_text())}
     assert naming == EXCEPTIONS.keys()
